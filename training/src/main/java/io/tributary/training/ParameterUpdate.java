@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.ComputeThreads;
+import java.util.List;
 
 /**
  * The optimizer of one task: clips a gradient and moves the parameters, in one pass over memory.
@@ -32,7 +33,7 @@ public final class ParameterUpdate {
   /** Values below which another thread costs more than it saves. */
   private static final int WORTH_SPLITTING = 1 << 16;
 
-  private final Layout layout;
+  private final List<TensorSpec> trained;
   private final LocalTraining local;
   private final double learningRate;
   private final Moments moments;
@@ -54,7 +55,7 @@ public final class ParameterUpdate {
 
   ParameterUpdate(
       Layout layout, LocalTraining local, double learningRate, float[] start, Moments moments) {
-    this.layout = layout;
+    this.trained = layout.trainableTensors();
     this.local = local;
     this.learningRate = learningRate;
     this.moments = moments;
@@ -80,7 +81,7 @@ public final class ParameterUpdate {
     double bound = local.gradientClippingNorm();
     float scale = norm > bound ? (float) (bound / norm) : 1f;
     int packed = 0;
-    for (TensorSpec tensor : layout.trainableTensors()) {
+    for (TensorSpec tensor : trained) {
       boolean decays = tensor.shape().size() > 1;
       float kept = decays ? (float) (1 - learningRate * local.weightDecay()) : 1f;
       int from = (int) tensor.offset();
@@ -102,7 +103,7 @@ public final class ParameterUpdate {
 
   private void addProximalTerm(float[] parameters, float[] gradient) {
     float mu = local.proximalMu().floatValue();
-    for (TensorSpec tensor : layout.trainableTensors()) {
+    for (TensorSpec tensor : trained) {
       int to = (int) tensor.end();
       for (int i = (int) tensor.offset(); i < to; i++) {
         gradient[i] += mu * (parameters[i] - start[i]);
@@ -113,7 +114,7 @@ public final class ParameterUpdate {
   /** L2 norm over trainable tensors, summed in double. */
   double norm(float[] gradient) {
     double sum = 0;
-    for (TensorSpec tensor : layout.trainableTensors()) {
+    for (TensorSpec tensor : trained) {
       sum += squareSum(gradient, (int) tensor.offset(), (int) tensor.end());
     }
     return Math.sqrt(sum);
@@ -149,6 +150,18 @@ public final class ParameterUpdate {
     float squareCorrection = (float) (1 / (1 - StrictMath.pow(moments.beta2(), steps)));
     float[] m = means;
     float[] v = squares;
+    if (packed == from) { // the same arithmetic: only with one index does the JIT use vectors
+      for (int i = from; i < to; i++) {
+        float g = gradient[i] * scale;
+        m[i] = beta1 * m[i] + rest1 * g;
+        v[i] = beta2 * v[i] + rest2 * g * g;
+      }
+      for (int i = from; i < to; i++) {
+        float root = (float) Math.sqrt(v[i] * squareCorrection);
+        parameters[i] = parameters[i] * kept - rate * m[i] / (root + epsilon);
+      }
+      return;
+    }
     for (int i = from, j = packed; i < to; i++, j++) {
       float g = gradient[i] * scale;
       m[j] = beta1 * m[j] + rest1 * g;

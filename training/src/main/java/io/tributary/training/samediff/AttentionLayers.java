@@ -148,7 +148,7 @@ final class AttentionLayers {
       if (view.present() != null) {
         scores = TrainingOps.plusConstant(scores, view.present());
       }
-      SDVariable weights = parts.graph.nn.softmax(scores, -1);
+      SDVariable weights = TrainingOps.softmax(scores);
       mixed = parts.graph.mmul(weights, values, false, false, false); // (B, K, G·t, s)
     }
     return rejoined(mixed, view, group);

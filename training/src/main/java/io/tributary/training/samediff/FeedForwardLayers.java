@@ -8,8 +8,8 @@ import org.nd4j.autodiff.samediff.SDVariable;
 /** The feed-forward of every kind, from normed rows to what is added to them. */
 final class FeedForwardLayers {
   // GELU by tanh (Hendrycks and Gimpel, 2016), the form GPT-2 uses.
-  private static final double GELU_SCALE = 0.7978845608028654; // √(2/π)
-  private static final double GELU_CUBIC = 0.044715;
+  static final double GELU_SCALE = 0.7978845608028654; // √(2/π)
+  static final double GELU_CUBIC = 0.044715;
 
   private final GraphParts parts;
   private final TransformerConfig config;
@@ -58,7 +58,10 @@ final class FeedForwardLayers {
         present);
   }
 
-  private static SDVariable gelu(SDVariable x) {
+  static SDVariable gelu(SDVariable x) {
+    if (CpuKernels.serve(x.dataType())) {
+      return CpuKernels.Gelu.BY_TANH.of(x);
+    }
     SDVariable slope = x.mul(x).mul(GELU_SCALE * GELU_CUBIC).add(GELU_SCALE);
     return TrainingOps.tanh(x.mul(slope)).add(1.0).mul(x.mul(0.5));
   }

@@ -203,7 +203,7 @@ public final class GraphPlan implements AutoCloseable {
           ComputeThreads.split(
               0, parts, (from, to) -> split.subList(from, to).forEach(each -> exec(op, each)));
     }
-    return () -> exec(op, context);
+    return CpuKernels.inPlaceOf(op, inputs, outputs.get(0)).orElse(() -> exec(op, context));
   }
 
   private static void exec(DynamicCustomOp op, OpContext context) {

@@ -191,8 +191,18 @@ public final class TrainingOps {
 
   /** GELU by the error function: {@code x · Φ(x)}. */
   static SDVariable geluErf(SDVariable x) {
+    if (CpuKernels.serve(x.dataType())) {
+      return CpuKernels.Gelu.BY_ERF.of(x);
+    }
     SDVariable erf = new NativeErf(x.getSameDiff(), x.mul(ROOT_HALF)).outputVariable();
     return product(x.mul(0.5), erf.add(1.0));
+  }
+
+  /** Over the last axis. */
+  static SDVariable softmax(SDVariable x) {
+    return CpuKernels.serve(x.dataType())
+        ? new Softmax(x).outputVariable()
+        : x.getSameDiff().nn.softmax(x, -1);
   }
 
   // ---- the same values elsewhere ----
@@ -306,6 +316,24 @@ public final class TrainingOps {
     public List<SDVariable> doDiff(List<SDVariable> gradients) {
       SDVariable y = outputVariable();
       return List.of(gradients.get(0).mul(y.mul(y).rsub(1.0)));
+    }
+  }
+
+  private static final class Softmax extends NativeOp {
+    Softmax(SDVariable x) {
+      super(null, x);
+      addIArgument(-1);
+    }
+
+    @Override
+    public String opName() {
+      return "softmax";
+    }
+
+    @Override
+    public List<SDVariable> doDiff(List<SDVariable> gradients) {
+      return List.of(
+          new CpuKernels.SoftmaxSlope(outputVariable(), gradients.get(0)).outputVariable());
     }
   }
 
