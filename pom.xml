@@ -75,6 +75,12 @@
     <tests.excluded>slow</tests.excluded>
     <!-- Fault schedules that a build plays; the slow tests play ten times as many. -->
     <tributary.schedules>1000</tributary.schedules>
+    <!-- Cases of each property test. -->
+    <tests.tries>250</tests.tries>
+    <!-- Tests and their processes live for seconds: the optimizing compiler costs more than it gains,
+         but for the hottest loops. -->
+    <tests.jvm>-XX:+UseSerialGC -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000</tests.jvm>
+    <tests.processes.jvm>-XX:TieredStopAtLevel=1</tests.processes.jvm>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
   </properties>
 
@@ -453,12 +459,13 @@
           <configuration>
             <!-- Most tests keep one core busy; none may depend on being alone. -->
             <forkCount>2</forkCount>
-            <argLine>-Xmx1g -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
+            <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
             </environmentVariables>
             <systemPropertyVariables>
               <tributary.schedules>${tributary.schedules}</tributary.schedules>
+              <jqwik.tries.default>${tests.tries}</jqwik.tries.default>
               <jqwik.database>${project.build.directory}/jqwik-${surefire.forkNumber}</jqwik.database>
             </systemPropertyVariables>
             <excludedGroups>${tests.excluded}</excludedGroups>
@@ -471,9 +478,10 @@
           <version>3.5.4</version>
           <configuration>
             <forkCount>2</forkCount>
-            <argLine>-Xmx1g -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
+            <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
+              <TRIBUTARY_JAVA_OPTS>${tests.processes.jvm}</TRIBUTARY_JAVA_OPTS>
             </environmentVariables>
             <excludedGroups>${tests.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
@@ -683,6 +691,9 @@
       <id>slow</id>
       <properties>
         <tests.excluded>none</tests.excluded>
+        <tests.tries>2000</tests.tries>
+        <!-- Processes run as they do for users. -->
+        <tests.processes.jvm>-XX:TieredStopAtLevel=4</tests.processes.jvm>
       </properties>
     </profile>
     <profile>

@@ -44,8 +44,14 @@
       <outputDirectory>jobs</outputDirectory>
     </fileSet>
     <fileSet>
-      <directory>../examples/iris</directory>
-      <outputDirectory>examples/iris</outputDirectory>
+      <directory>../examples</directory>
+      <outputDirectory>examples</outputDirectory>
+      <includes>
+        <include>iris/*</include>
+        <include>hearts/*</include>
+        <include>patients/*</include>
+        <include>messages/*</include>
+      </includes>
     </fileSet>
     <fileSet>
       <directory>../examples/python</directory>

@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.Latest;
 import io.tributary.cli.progress.LiveLine;
@@ -8,6 +9,7 @@ import io.tributary.client.AgentEnding;
 import io.tributary.client.ClientHost;
 import io.tributary.client.DataReport;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
 import io.tributary.common.config.ConfigReader;
@@ -16,6 +18,8 @@ import io.tributary.common.job.JobSpec;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -89,11 +93,18 @@ final class ClientCommand extends Noun {
       }
       ClientHost host = ClientHost.open(configs, untilDone);
       host.closeAtShutdown();
+      List<String> lastLines = new CopyOnWriteArrayList<>();
+      Consumer<String> say = untilDone ? lastLines::add : out()::println;
+      for (int i = 0; i < configs.size(); i++) {
+        Path config = configs.get(i);
+        host.whenFinished(i, model -> say.accept(NextSteps.atSite(model, config)));
+      }
       SiteLine line = new SiteLine();
       LiveLine.show(
           new Latest(Activity.working("site starts"), () -> host.status().thenApply(line::of)));
       List<AgentEnding> endings = host.run();
       LiveLine.finish();
+      lastLines.forEach(out()::println);
       List<String> failures =
           endings.stream()
               .filter(ending -> ending.kind() == AgentEnding.Kind.FAILED)
@@ -143,7 +154,14 @@ final class ClientCommand extends Noun {
 
     @Override
     public Integer call() {
-      DataReport report = DataReport.of(site(), job == null ? null : JobSpec.read(job));
+      SiteConfig site = site();
+      JobSpec spec = job == null ? null : JobSpec.read(job);
+      if (site.data() != null && site.data().holdsTable()) {
+        TableReport table = TableReport.of(site, spec);
+        output.printCanonical(table, out -> out.print(table.text()));
+        return exitCode(table.worst());
+      }
+      DataReport report = DataReport.of(site, spec);
       output.printCanonical(report, out -> out.print(report.text()));
       return exitCode(report.worst());
     }

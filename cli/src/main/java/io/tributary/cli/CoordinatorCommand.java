@@ -145,6 +145,7 @@ final class CoordinatorCommand extends Noun {
             summary.heldOutLossInitial(),
             summary.heldOutLossFinal());
       }
+      NextSteps.verdict(out, summary.scores(), summary.remark());
       if (summary.modelDigest() != null) {
         out.printf("model %s%n", summary.modelDigest());
       }

@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import io.tributary.cli.demo.DemoResult;
+import io.tributary.cli.demo.HeartsDemo;
 import io.tributary.cli.demo.ShakespeareDemo;
 import io.tributary.cli.demo.ShakespeareOptions;
 import io.tributary.cli.demo.SpamDemo;
@@ -15,8 +16,30 @@ import picocli.CommandLine.Option;
 @Command(
     name = "demo",
     description = "See a federation learn on this machine.",
-    subcommands = {DemoCommand.Shakespeare.class, DemoCommand.Spam.class})
+    subcommands = {DemoCommand.Hearts.class, DemoCommand.Shakespeare.class, DemoCommand.Spam.class})
 final class DemoCommand extends Noun {
+  /** {@code demo hearts}. */
+  @Command(
+      name = "hearts",
+      description =
+          "Four real hospitals learn to tell heart disease, and one of them predicts for a new"
+              + " patient: real processes, real TLS, one killed on the way.",
+      footer = {
+        "",
+        "Examples:",
+        "  tributary demo hearts",
+        "  tributary demo hearts --data heart-disease --seed 7 --keep"
+      })
+  static final class Hearts extends Verb {
+    @Mixin private HeartsDemo.Options options;
+    @Mixin private Output output;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+      return output.print(new HeartsDemo(options, Distribution.path(), out()).run(), text -> {});
+    }
+  }
+
   /** {@code demo shakespeare}. */
   @Command(
       name = "shakespeare",

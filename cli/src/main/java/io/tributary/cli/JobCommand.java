@@ -1,12 +1,16 @@
 package io.tributary.cli;
 
 import io.tributary.cli.job.JobChanges;
+import io.tributary.cli.job.JobDraft;
+import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.JobReader;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -14,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -22,6 +27,8 @@ import picocli.CommandLine.Parameters;
     name = "job",
     description = "Submit jobs to a coordinator on this machine, and see and steer them.",
     subcommands = {
+      JobCommand.New.class,
+      JobCommand.Check.class,
       JobCommand.Submit.class,
       JobCommand.ListAll.class,
       JobCommand.Show.class,
@@ -52,6 +59,85 @@ final class JobCommand extends Noun {
   abstract static class OneJob extends Question {
     @Parameters(paramLabel = "NAME", description = "The job's name.")
     String name;
+  }
+
+  /** {@code job new}. */
+  @Command(
+      name = "new",
+      description = "Write a job from one table, to be read and changed before it goes anywhere.",
+      footer = {
+        "",
+        "Example:",
+        "  tributary job new --from patients.csv --label disease --out job.yaml"
+      })
+  static final class New extends Verb {
+    @Option(names = "--from", required = true, description = "A CSV or JSON Lines file.")
+    private Path from;
+
+    @Option(names = "--label", required = true, description = "The column to predict.")
+    private String label;
+
+    @Option(names = "--name", description = "Of the job. Default: after the label.")
+    private String name;
+
+    @Option(names = "--sites", description = "How many take part. Default: ${DEFAULT-VALUE}.")
+    private int sites = 2;
+
+    @Option(
+        names = "--out",
+        description = "The file to make; never overwritten. Default: print it.")
+    private Path out;
+
+    @Mixin private TableOptions tables;
+
+    @Override
+    public Integer call() throws IOException {
+      String job = JobDraft.of(tables.read(from), label, name, sites);
+      LiveLine.finish();
+      NewOutput.text(out, out(), text -> text.write(job));
+      if (out != null) {
+        out()
+            .println(
+                "Wrote "
+                    + out
+                    + ". Read it before you give it to anybody: its ranges and values come from"
+                    + " your table.");
+      }
+      return 0;
+    }
+  }
+
+  /** {@code job check}. */
+  @Command(
+      name = "check",
+      description = "Ask every connected site whether it could take part in a job. Trains nothing.",
+      footer = {
+        "",
+        "Ends with 0 if the job's quorum of sites could, else with 3.",
+        "",
+        "Example:",
+        "  tributary job check --config coordinator.yaml --job job.yaml"
+      })
+  static final class Check extends Question {
+    @Option(names = "--job", required = true, description = "The job's YAML file.")
+    private Path job;
+
+    @Override
+    public Integer call() {
+      JobSpec spec = JobSpec.read(job);
+      Map<String, SiteCheck> checks = coordinator().check(spec);
+      long able = checks.values().stream().filter(check -> check.refusal() == null).count();
+      output.print(
+          checks,
+          out -> {
+            JobTexts.checks(out, checks);
+            out.printf(
+                "%n%s of %s connected sites could take part; round.quorum is %s. Nothing was"
+                    + " trained.%n",
+                able, checks.size(), spec.round().quorum());
+          });
+      return able >= spec.round().quorum() ? 0 : Kind.REFUSED.exitCode();
+    }
   }
 
   /** {@code job submit}. */

@@ -1,6 +1,8 @@
 package io.tributary.cli;
 
 import io.tributary.cli.progress.JobLine;
+import io.tributary.common.job.Scores;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.JobStatus;
@@ -8,6 +10,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** Jobs as {@code tributary job} prints them for people. */
 final class JobTexts {
@@ -47,11 +50,15 @@ final class JobTexts {
     if (job.modelDigest() != null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
-    status(out, details.status());
+    status(out, details.status(), job.modelDigest());
   }
 
   /** A job's rounds, sites and losses. */
   static void status(PrintWriter out, JobStatus status) {
+    status(out, status, status.modelDigest());
+  }
+
+  private static void status(PrintWriter out, JobStatus status, String modelDigest) {
     out.printf(
         Locale.ROOT,
         "job %s: %s%s, round %d of %d%s, %.0f s%n",
@@ -98,6 +105,7 @@ final class JobTexts {
         out.printf("      %s%n", record.heldOut().whyNoLoss());
       }
     }
+    scores(out, status.history(), modelDigest);
   }
 
   /** Whose data the loss stands on: how many of the sites that were asked. */
@@ -111,5 +119,82 @@ final class JobTexts {
       return site.reason();
     }
     return site.total() == null ? "" : site.done() + " of " + site.total();
+  }
+
+  /** The scores of every round, and those of one model at every site. */
+  private static void scores(PrintWriter out, List<RoundRecord> history, String modelDigest) {
+    List<RoundRecord> scored =
+        history.stream()
+            .filter(record -> record.heldOut() != null && record.heldOut().scores() != null)
+            .toList();
+    if (scored.isEmpty()) {
+      return;
+    }
+    RoundRecord shown =
+        scored.stream()
+            .filter(record -> record.modelDigest().equals(modelDigest))
+            .findFirst()
+            .orElse(scored.get(scored.size() - 1));
+    Scores all = shown.heldOut().scores();
+    String heads = Scores.heads(all.rmse() == null);
+    out.printf(
+        "%n%s%n%5s%s%n",
+        all.rmse() == null
+            ? "held-out: higher is better; majority: the accuracy of always giving the most"
+                + " frequent answer"
+            : "held-out: lower RMSE and higher R^2 are better; of mean: the RMSE of always"
+                + " answering the mean",
+        "round",
+        heads);
+    scored.forEach(
+        record -> out.printf("%5s%s%n", record.round(), Scores.cells(record.heldOut().scores())));
+    out.printf("%n%-24s %9s %9s%s%n", "model of round " + shown.round(), "examples", "loss", heads);
+    for (RoundRecord.SiteLoss site : shown.heldOut().sites()) {
+      if (site.loss() == null) {
+        out.printf("%-24s %s%n", site.site(), site.reason());
+      } else {
+        out.printf(
+            Locale.ROOT,
+            "%-24s %9d %9.3f%s%n",
+            site.site(),
+            site.exampleCount(),
+            site.loss(),
+            Scores.cells(site.scores()));
+      }
+    }
+    out.println("all sites: " + all.sentence());
+  }
+
+  /** What each site has answered to a check. */
+  static void checks(PrintWriter out, Map<String, SiteCheck> checks) {
+    String row = "%-20s %-11s %11s  %-24s %s%n";
+    out.printf(row, "site", "takes part", "usable rows", "missing columns", "unknown values");
+    checks.forEach(
+        (site, check) -> {
+          out.printf(
+              row,
+              site,
+              check.refusal() == null ? "yes" : "no",
+              check.usableRows() == null ? "-" : SiteCheck.shown(check.usableRows()),
+              listed(check.missingColumns()),
+              listed(
+                  check.unknownValues().entrySet().stream()
+                      .map(
+                          column ->
+                              column.getKey() + " (" + SiteCheck.shown(column.getValue()) + ")")
+                      .toList()));
+          if (check.refusal() != null) {
+            out.println("    " + check.refusal());
+          }
+          if (!check.otherUnits().isEmpty()) {
+            out.println(
+                "    warning: mostly outside of the job's range, perhaps in another unit: "
+                    + listed(check.otherUnits()));
+          }
+        });
+  }
+
+  private static String listed(List<String> names) {
+    return names.isEmpty() ? "-" : String.join(", ", names);
   }
 }

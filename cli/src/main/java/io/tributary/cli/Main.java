@@ -25,7 +25,7 @@ public final class Main {
   /** As {@code --help} lists them. */
   private static final List<String> NOUNS =
       List.of(
-          "certs coordinator client job site log generate model demo simulate doctor prepare"
+          "certs coordinator client job site log predict generate model demo simulate doctor prepare"
               .split(" ", -1));
 
   private Main() {}
@@ -92,6 +92,7 @@ public final class Main {
       case "job" -> new JobCommand();
       case "site" -> new SiteCommand();
       case "log" -> new LogCommand();
+      case "predict" -> new PredictCommand();
       case "generate" -> new GenerateCommand();
       case "model" -> new ModelCommand();
       case "demo" -> new DemoCommand();

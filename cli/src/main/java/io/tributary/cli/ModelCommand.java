@@ -131,7 +131,9 @@ final class ModelCommand extends Noun {
       if (!(description.config() instanceof TransformerConfig config)) {
         throw new UserErrorException(
             UserErrorException.Kind.USAGE,
-            directory + " holds a recurrent model, without adapters");
+            directory
+                + (description.recurrent() == null ? " holds a model" : " holds a recurrent model,")
+                + " without adapters");
       }
       TransformerConfig merged = Usage.checked(() -> LoraMerge.merged(config));
       float[] weights = LoraMerge.merge(config, model.weights(description));

@@ -1,17 +1,18 @@
 package io.tributary.cli;
 
-import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
-import io.tributary.common.model.NewModelDirectory;
-import io.tributary.training.pretrained.PretrainedModel;
-import io.tributary.training.tokens.TokenizerFile;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.NewTarget;
+import java.io.BufferedWriter;
 import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 
 /** What {@code --out} of the model commands promises: all of it, or nothing, and over nothing. */
 final class NewOutput {
@@ -51,21 +52,51 @@ final class NewOutput {
    */
   static void model(
       Path out, Path source, ModelDescription from, ModelConfig config, float[] weights) {
-    Path tokenizer = source.resolve(PretrainedModel.TOKENIZER_FILE);
-    String unusedDigest =
+    Path unused =
         write(
             out,
-            () ->
-                NewModelDirectory.write(
-                    out,
-                    from.run(),
-                    from.round(),
-                    config,
-                    weights,
-                    Files.exists(tokenizer)
-                        ? Map.of(
-                            PretrainedModel.TOKENIZER_FILE,
-                            BoundedFile.read(tokenizer, TokenizerFile.MAX_BYTES))
-                        : Map.of()));
+            () -> {
+              NewTarget.directory(
+                  out,
+                  unfinished -> {
+                    ModelDirectory model = new ModelDirectory(unfinished);
+                    ModelDirectory.write(model.unsealedFile("new"), weights);
+                    String digest = model.seal(model.unsealedFile("new"), weights.length);
+                    new ModelDirectory(source).copyTokenizerTo(model);
+                    model.describe(
+                        ModelDescription.of(from.run(), from.round(), digest, config)
+                            .naming(from.classes()));
+                  });
+              return out;
+            });
+  }
+
+  /** Writes a text. */
+  @FunctionalInterface
+  interface Text {
+    void writeTo(Writer out) throws IOException;
+  }
+
+  /** Makes a file of a text; without a file, prints it. */
+  static void text(Path out, PrintWriter otherwise, Text text) throws IOException {
+    if (out == null) {
+      text.writeTo(otherwise);
+      otherwise.flush();
+      return;
+    }
+    Path unused =
+        write(
+            out,
+            () -> {
+              NewTarget.file(
+                  out,
+                  bytes -> {
+                    Writer writer =
+                        new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8));
+                    text.writeTo(writer);
+                    writer.flush();
+                  });
+              return out;
+            });
   }
 }

@@ -3,15 +3,39 @@ package io.tributary.cli;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationDisplay;
 import io.tributary.cli.simulate.SimulationRequest;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.TableReading;
+import io.tributary.client.train.ProgramFile;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.Scores;
+import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
+import io.tributary.training.Evaluation;
+import io.tributary.training.network.NetworkKind;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tributary simulate}: many virtual sites in one process, for researchers. */
@@ -34,6 +58,7 @@ import picocli.CommandLine.Option;
       "  tributary simulate --job examples/jobs/shakespeare.yaml --sites 100 \\",
       "      --cohort 100 --partition dirichlet:0.3 --dropout 0.1 --seed 7 \\",
       "      --out runs/skewed",
+      "  tributary simulate --job job.yaml --data all.csv --site-column hospital",
       "  tributary simulate --job job.yaml --data texts --partition by-file \\",
       "      --sites 12 --output json"
     })
@@ -41,13 +66,36 @@ final class SimulateCommand extends Verb {
   @Option(names = "--job", required = true, description = "The job's YAML file.")
   private Path job;
 
-  @Option(names = "--sites", required = true, description = "How many virtual sites.")
-  private int sites;
+  @Option(
+      names = "--sites",
+      description =
+          "How many virtual sites. Needed, unless a table has them by --site-column or by-file.")
+  private Integer sites;
+
+  @Option(
+      names = "--site-column",
+      description = "The column of a table that names each row's site.")
+  private String siteColumn;
+
+  @Option(
+      names = "--test",
+      description = "A table that no site has: the finished model is evaluated on all of it.")
+  private Path test;
+
+  @Option(names = "--network", description = "For model.external: the file that describes it.")
+  private Path network;
+
+  @Option(
+      names = "--kind",
+      description = "Of that file: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+  private NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
+
+  @Mixin private TableOptions tables;
 
   @Option(
       names = "--partition",
       description =
-          "How the texts are dealt: iid, dirichlet:A (A above 0; small is skewed), or by-file."
+          "How texts or rows are dealt: iid, dirichlet:A (A above 0; small is skewed), or by-file."
               + " Default: ${DEFAULT-VALUE}.")
   private String partition = "iid";
 
@@ -76,8 +124,8 @@ final class SimulateCommand extends Verb {
   @Option(
       names = "--data",
       description =
-          "A text file, or a directory whose files are the classes, or with by-file the sites."
-              + " Default: three plays by speaking role.")
+          "A table, a text file, or a directory whose files are the classes, or with by-file the"
+              + " sites. Default: three plays by speaking role.")
   private Path data;
 
   @Option(
@@ -110,28 +158,106 @@ final class SimulateCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    SimulationRequest request =
-        new SimulationRequest(
-            job, data, sites, partition, dropout, seed, rounds, cohort, quorum, workers, threads);
-    SimulationResult result;
     if (out != null) {
-      result = simulate(request.resolve(out));
-    } else {
-      try (ScratchDirectory scratch = ScratchDirectory.create("simulate")) {
-        result = simulate(request.resolve(scratch.path().resolve("simulation")));
-      }
+      return simulate(out);
     }
-    return result.isCompleted() ? 0 : UserErrorException.Kind.FAILED.exitCode();
+    try (ScratchDirectory scratch = ScratchDirectory.create("simulate")) {
+      return simulate(scratch.path().resolve("simulation"));
+    }
   }
 
-  private SimulationResult simulate(SimulationOptions options) throws IOException {
+  /** Reads the table of a job that has one, and takes its natural sites; null for texts. */
+  private SimulatedData rows(ModelConfig model) {
+    Usage.require(
+        (model instanceof ExternalConfig) == (network != null),
+        "a job with model.external needs --network FILE, and no other job takes it");
+    Usage.require(
+        test == null || model instanceof TableConfig,
+        "--test is for jobs with data.features: leave it out");
+    if (model instanceof TextModelConfig) {
+      Usage.require(
+          siteColumn == null, "--site-column is for tables, but the job reads texts: leave it out");
+      return null;
+    }
+    Usage.require(data != null, "the job reads a table: name it by --data FILE");
+    Usage.require(
+        siteColumn == null || partition.equals("iid"),
+        "--site-column says where each row goes: leave out --partition");
+    SimulatedData.TableRows rows =
+        new SimulatedData.TableRows(
+            tables.read(data), siteColumn, network == null ? null : ProgramFile.of(network), kind);
+    partition = siteColumn == null ? partition : "by-file";
+    if (sites == null && partition.equals("by-file")) {
+      sites = rows.naturalSites().size();
+    }
+    return rows;
+  }
+
+  private ScaledRows testRows(TableConfig model) {
+    Table table = tables.read(test);
+    TableReading reading =
+        new TableReading(table, IntStream.range(0, table.rows()), model.features(), model.label())
+            .understood();
+    reading
+        .problems()
+        .forEach(warning -> err().println("warning: " + OneLine.of(warning.toString())));
+    Usage.require(reading.usable().length > 0, "--test " + test + " has no row without a gap");
+    return reading.scaled(
+        reading.usable(), TableExamples.scaledHere(model, reading, reading.usable()).features());
+  }
+
+  private int simulate(Path directory) throws IOException {
+    JobSpec stated = JobSpec.read(job);
+    SimulatedData rows = rows(stated.modelConfig());
+    Usage.require(
+        sites != null, "--sites is missing: say how many, or name a table's --site-column");
+    ScaledRows tested = test == null ? null : testRows((TableConfig) stated.modelConfig());
+    SimulationOptions options =
+        new SimulationRequest(
+                job, data, sites, partition, dropout, seed, rounds, cohort, quorum, workers,
+                threads)
+            .resolve(directory, rows);
     RoundRules rules = options.job().round();
     double share = (double) Math.min(rules.selectedSites(), options.sites()) / options.sites();
-    SimulationDisplay display = new SimulationDisplay(out(), options.job().rounds() * share);
+    SimulationDisplay display =
+        new SimulationDisplay(
+            out(), options.job().rounds() * share, options.data().unit(), stated.objective());
     LiveLine.show(display);
     SimulationResult result = Simulation.run(options, display);
     LiveLine.finish();
-    print(output, result, text -> display.conclude(result));
-    return result;
+    Map<String, Object> json = Json.fields(result);
+    List<String> more = new ArrayList<>();
+    ModelDirectory model =
+        CoordinatorHome.job(directory.resolve("coordinator"), stated.name()).modelDirectory();
+    if (siteColumn != null) {
+      json.put("partition", "column:" + siteColumn);
+    }
+    if (tested != null && result.isCompleted()) {
+      Evaluation evaluation =
+          new TableEngine(model.description().table(), model.weights(model.description()))
+              .evaluate(tested, done -> {});
+      Scores scores = evaluation.answers().scores(stated.data(), tested.count());
+      json.put("testLoss", evaluation.meanLoss());
+      json.put("testScores", scores);
+      more.add(
+          String.format(
+              Locale.ROOT,
+              "%s: loss %.4f; %s",
+              test,
+              evaluation.meanLoss(),
+              scores == null ? "no scores" : scores.sentence()));
+    }
+    more.add(
+        out == null
+            ? "The model is deleted now; --out DIR keeps it."
+            : "The model is in " + model.path());
+    print(
+        output,
+        json,
+        text -> {
+          display.conclude(result);
+          more.forEach(text::println);
+        });
+    return result.isCompleted() ? 0 : UserErrorException.Kind.FAILED.exitCode();
   }
 }

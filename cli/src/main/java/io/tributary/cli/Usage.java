@@ -24,4 +24,11 @@ public final class Usage {
           option + " is " + value + " but must be " + least + " to " + most);
     }
   }
+
+  /** Refuses what does not hold, in these words. */
+  public static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new UserErrorException(UserErrorException.Kind.USAGE, otherwise);
+    }
+  }
 }

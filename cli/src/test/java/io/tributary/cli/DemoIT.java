@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class DemoIT {
   @TempDir Path directory;
+  private boolean small = true;
 
   private Process demo(Path output, String... options) throws IOException {
     List<String> command = new ArrayList<>();
@@ -26,7 +28,17 @@ class DemoIT {
     command.addAll(List.of("demo", "shakespeare"));
     command.addAll(List.of(options));
     ProcessBuilder builder = new ProcessBuilder(command);
+    if (small) {
+      SmallDemos.shrink(builder, directory, "shakespeare.yaml", "epochs: 1", "steps: 40");
+    }
     return builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+  }
+
+  @Test
+  @Tag("slow")
+  void soItDoesWithTheJobAsItIsShipped() throws Exception {
+    small = false;
+    endsWithOneJsonObjectAndASiteKilledAndBack();
   }
 
   @Test

@@ -60,7 +60,7 @@ class FamilyPresetsIT {
   private static Map<String, String> models() {
     Map<String, String> models = new LinkedHashMap<>();
     models.put("gpt-tiny", "preset: gpt-tiny, context-length: 24");
-    models.put("gpt-small", "preset: gpt-small, context-length: 16");
+    models.put("gpt-small", "preset: gpt-small, layers: 2, context-length: 16");
     models.put("shakespeare-tiny", "preset: shakespeare-tiny, context-length: 24");
     models.put("llama-tiny", "preset: llama-tiny, context-length: 24");
     models.put("moe-tiny", "preset: moe-tiny, context-length: 24");

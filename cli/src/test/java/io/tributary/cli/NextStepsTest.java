@@ -27,7 +27,8 @@ class NextStepsTest {
         JobSpec.read(Files.writeString(directory.resolve("job.yaml"), HEAD + model + REST));
     String models = directory.resolve("its home/models").toString();
     JobSummary summary =
-        new JobSummary("job", outcome, null, 1, 2.0, 1.0, "ab", models, 0, 0, 1, null, null);
+        new JobSummary(
+            "job", outcome, null, 1, 2.0, 1.0, "ab", models, 0, 0, 1, null, null, null, null);
     StringWriter out = new StringWriter();
     NextSteps.print(new PrintWriter(out), job, summary, Path.of("my coordinator.yaml"));
     assertThat(out.toString()).contains("The model is in " + models);

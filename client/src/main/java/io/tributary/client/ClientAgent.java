@@ -11,6 +11,7 @@ import io.tributary.common.tls.TlsProvider;
 import io.tributary.common.wire.WireClient;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -153,6 +155,11 @@ public final class ClientAgent implements AutoCloseable {
   /** This site's name, as its certificate says. */
   public SiteName site() {
     return site;
+  }
+
+  /** See {@link ClientCore#whenFinished}. */
+  public void whenFinished(Consumer<Path> audience) {
+    core.whenFinished(audience);
   }
 
   /** See {@link ClientCore#status}. */

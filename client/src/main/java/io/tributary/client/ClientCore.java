@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,6 +81,7 @@ public final class ClientCore {
   private final ClientPorts ports;
   private final ClientStorage storage;
   private final ClientTasks tasks;
+  private final Optional<FinishedModels> finished;
   private final ReconnectBackoff backoff;
   private final CompletableFuture<AgentEnding> ending = new CompletableFuture<>();
 
@@ -99,6 +101,7 @@ public final class ClientCore {
     this.setup = setup;
     this.ports = ports;
     this.storage = storage;
+    this.finished = storage.finishedModels(setup.policy(), trainer);
     this.tasks = new ClientTasks(setup, trainer, storage, ports, this::execute, this::reached);
     // Sites that share a seed would come back together; their names and clocks set them apart.
     this.backoff =
@@ -163,6 +166,13 @@ public final class ClientCore {
   /** What the site does now; never completes once it has ended. */
   public CompletableFuture<ClientStatus> status() {
     return CompletableFuture.supplyAsync(this::statusNow, this::execute);
+  }
+
+  /**
+   * Names who is given the directory of each finished model that arrives, on the agent's thread.
+   */
+  public void whenFinished(Consumer<Path> audience) {
+    finished.ifPresent(models -> models.whenKept(audience));
   }
 
   /** Whether a crash point has killed the core. */
@@ -339,6 +349,9 @@ public final class ClientCore {
     AgentEnding over = AgentEnding.after(farewell);
     LOG.info("site={} {}", setup.site(), over.message());
     tasks.jobEnded(farewell.getRunId(), over.message());
+    if (farewell.hasModel()) {
+      finished.ifPresent(models -> models.completed(farewell.getModel(), this::send));
+    }
     if (setup.untilDone()) {
       lastWord = over;
       lastWordMillis = ports.clock().millis();
@@ -346,13 +359,25 @@ public final class ClientCore {
     }
   }
 
-  /** A farewell may come before a receipt; that of log entries is worth a moment only. */
+  private void send(Envelope message) {
+    if (link != null && tasks.isConnected()) {
+      link.connection.send(message);
+    }
+  }
+
+  /**
+   * A farewell may come before a receipt; the wait for log entries or a model's next piece is worth
+   * a moment only.
+   */
   private void endIfNothingIsOwed() {
     if (lastWord == null) {
       return;
     }
     boolean patient = ports.clock().millis() - lastWordMillis < LOG_PATIENCE_MILLIS;
-    boolean owed = tasks.awaitsReceipt() || (patient && link != null && link.isOwedEntries());
+    boolean lacking =
+        (link != null && link.isOwedEntries())
+            || finished.filter(FinishedModels::isOwed).isPresent();
+    boolean owed = tasks.awaitsReceipt() || (patient && lacking);
     if (link == null || !owed) {
       end(lastWord);
     }
@@ -424,6 +449,7 @@ public final class ClientCore {
             backoff.opened();
             LOG.info("site={} connected", setup.site());
             tasks.connected(opened);
+            finished.ifPresent(FinishedModels::connected);
             log.ifPresent(each -> each.opened(opened));
           });
     }
@@ -465,8 +491,17 @@ public final class ClientCore {
         case TASK_OFFER -> tasks.offered(message.getTaskOffer());
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());
         case TASK_OUTCOME -> tasks.outcome(message.getTaskOutcome());
-        case LOG_ENTRIES ->
-            log.ifPresent(each -> each.received(message.getLogEntries(), connection));
+        case CHECK_REQUEST -> tasks.check(message.getCheckRequest());
+        case LOG_ENTRIES -> {
+          log.ifPresent(each -> each.received(message.getLogEntries(), connection));
+          finished.ifPresent(
+              models -> models.logged(message.getLogEntries(), ClientCore.this::send));
+        }
+        case FINISHED_MODEL -> {
+          finished.ifPresent(
+              models -> models.received(message.getFinishedModel(), ClientCore.this::send));
+          lastWordMillis = ports.clock().millis();
+        }
         default ->
             throw new ProtocolException(
                 "a site does not take " + message.getMessageCase() + " messages");

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +59,11 @@ public final class ClientHost implements AutoCloseable {
     ClientHost host = new ClientHost();
     host.openAll(files, options);
     return host;
+  }
+
+  /** See {@link ClientCore#whenFinished}; a site is named by the place of its file, from 0. */
+  public void whenFinished(int site, Consumer<Path> audience) {
+    agents.get(site).whenFinished(audience);
   }
 
   private void openAll(List<Path> files, AgentOptions options) {

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
@@ -54,6 +55,11 @@ interface ClientStorage {
 
   /** What keeps the jobs' logs complete over one connection; empty if none are kept. */
   default Optional<LogFollower> followLogs() {
+    return Optional.empty();
+  }
+
+  /** What keeps the finished models; empty if none are kept. */
+  default Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {
     return Optional.empty();
   }
 }

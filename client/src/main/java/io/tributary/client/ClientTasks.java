@@ -21,6 +21,7 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
+import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.TaskOutcome;
@@ -246,9 +247,21 @@ final class ClientTasks {
     } else if (task.state instanceof State.ReportReady ready && awaited == null) {
       LocalEvaluation evaluation = ready.evaluation();
       connection.send(
-          ClientMessages.report(task.id, evaluation.lossTotal(), evaluation.exampleCount()));
+          ClientMessages.report(
+              task.id,
+              evaluation.lossTotal(),
+              evaluation.exampleCount(),
+              evaluation.answers().counts(),
+              evaluation.answers().sums()));
       await("no outcome of the task");
     }
+  }
+
+  /** Answers whether this site could take part in a job; the task at hand goes on. */
+  void check(CheckRequest request) {
+    connection.send(
+        ClientMessages.checked(
+            request.getId(), admission.check(request.getJobJson().toByteArray())));
   }
 
   // ---- the offer and its model ----
@@ -298,7 +311,7 @@ final class ClientTasks {
   private void begin(ClientTask task, byte[] jobJson, Manifest model) {
     try {
       TaskOrder order = admission.admit(task.id, jobJson, model);
-      Layout layout = order.terms().job().model().config().layout();
+      Layout layout = order.terms().job().modelConfig().layout();
       boolean partlyFrozen = layout.trainableCount() < layout.parameterCount();
       ModelDownload download =
           storage.receive(

@@ -14,7 +14,6 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -159,7 +158,7 @@ public record DataReport(
 
   private static String tokenizerOf(SiteData data, JobSpec job) {
     return job != null
-            && job.objective() != Objective.CUSTOM
+            && job.modelConfig() instanceof TextModelConfig
             && data.by(job.model().textConfig().tokenizer()).isPresent()
         ? job.model().textConfig().tokenizer()
         : data.tokenizer();
@@ -322,7 +321,7 @@ public record DataReport(
     }
   }
 
-  private static void line(StringBuilder out, String format, Object... values) {
+  static void line(StringBuilder out, String format, Object... values) {
     // Labels, names of files and what is wrong with them are the data's words.
     out.append(OneLine.of(String.format(Locale.ROOT, format, values), Integer.MAX_VALUE));
     out.append('\n');

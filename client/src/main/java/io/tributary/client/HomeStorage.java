@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
@@ -18,6 +19,7 @@ import org.slf4j.LoggerFactory;
 final class HomeStorage implements ClientStorage {
   private static final Logger LOG = LoggerFactory.getLogger(HomeStorage.class);
 
+  private final SiteHome home;
   private final ModelCache models;
   private final Outbox outbox;
   private final ReceiptStore receipts;
@@ -25,6 +27,7 @@ final class HomeStorage implements ClientStorage {
 
   HomeStorage(
       SiteHome home, SiteName site, WireLimits limits, StatementVerifier verifier, Clock clock) {
+    this.home = home;
     this.models = new ModelCache(home.models(), clock);
     this.outbox = new Outbox(home.outbox(), limits);
     this.receipts = new ReceiptStore(home.receipts(), site, verifier);
@@ -76,5 +79,10 @@ final class HomeStorage implements ClientStorage {
   @Override
   public Optional<LogFollower> followLogs() {
     return Optional.of(new LogFollower(log, receipts));
+  }
+
+  @Override
+  public Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {
+    return Optional.of(new FinishedModels(home, log, policy, trainer));
   }
 }

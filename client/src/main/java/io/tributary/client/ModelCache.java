@@ -2,15 +2,18 @@ package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ChunkSpool;
 import io.tributary.common.wire.Manifest;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The models that this site has received, whole or in part, by digest.
@@ -64,6 +67,18 @@ final class ModelCache {
     ChunkSpool spool = ChunkSpool.open(file, model);
     Files.setLastModifiedTime(file, FileTime.fromMillis(clock.millis()));
     return spool;
+  }
+
+  /** The model in a cache's directory whose weights have this SHA-256. */
+  static Optional<Path> find(Path directory, String digest) throws IOException {
+    for (Path file : SiteHome.newestFirst(directory, "*" + SUFFIX)) {
+      try (InputStream in = Files.newInputStream(file)) {
+        if (Sha256.hex(in).equals(digest)) {
+          return Optional.of(file);
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private List<Path> newestFirst() throws IOException {

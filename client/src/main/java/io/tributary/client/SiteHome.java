@@ -30,7 +30,8 @@ import java.util.random.RandomGenerator;
  *   outbox/                     the update that waits for its receipt: see {@link Outbox}
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@link ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@link SiteLog}
- *   trainers/PROGRAM/           parameters on their way to a trainer's process and back
+ *   finished/RUN/               the model of a completed job: see {@link FinishedModels}
+ * trainers/PROGRAM/           parameters on their way to a trainer's process and back
  * </pre>
  *
  * @param models where models are received
@@ -74,6 +75,11 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     } catch (IOException e) {
       throw unusable("home " + path + " cannot be prepared", e);
     }
+  }
+
+  /** Where finished models are kept; made with the first. */
+  Path finished() {
+    return models.resolveSibling("finished");
   }
 
   private void prepare(Path home) throws IOException {

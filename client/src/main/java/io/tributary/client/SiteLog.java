@@ -152,17 +152,29 @@ final class SiteLog {
   }
 
   private Digest hashAt(String run, LogChain chain, int sequence) throws IOException {
-    if (sequence == chain.nextSequence() - 1) {
-      return chain.headHash();
+    return sequence == chain.nextSequence() - 1
+        ? chain.headHash()
+        : StatementBodies.hash(statementAt(run, sequence));
+  }
+
+  /** An entry that is here, verified again. */
+  LogEntry entry(String run, int sequence) throws IOException {
+    try {
+      return verifier.entry(statementAt(run, sequence));
+    } catch (StatementException e) {
+      throw new IOException("the log of run " + run + " was changed: " + e.getMessage(), e);
     }
-    Digest[] found = new Digest[1];
+  }
+
+  private SignedStatement statementAt(String run, int sequence) throws IOException {
+    SignedStatement[] found = new SignedStatement[1];
     int[] at = new int[1];
     try {
       LogFile.read(
           fileOf(directory, run),
           entry -> {
             if (at[0]++ == sequence) {
-              found[0] = StatementBodies.hash(entry);
+              found[0] = entry;
             }
           });
     } catch (StatementException e) {

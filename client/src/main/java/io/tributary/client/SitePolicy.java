@@ -11,8 +11,10 @@ import java.util.Optional;
  *
  * @param maxModelBytes largest model, 1 to 8 GiB; default 1 GiB
  * @param maxStepsPerTask most optimizer steps in one task; default 10 million
+ * @param oneClass whether a table with one class only takes part, which tells the coordinator the
+ *     class of every row; default false
  */
-public record SitePolicy(Long maxModelBytes, Long maxStepsPerTask) {
+public record SitePolicy(Long maxModelBytes, Long maxStepsPerTask, Boolean oneClass) {
   /** 1 GiB, 10 million steps. */
   public static final SitePolicy DEFAULT = new SitePolicy(null, null);
 
@@ -21,8 +23,14 @@ public record SitePolicy(Long maxModelBytes, Long maxStepsPerTask) {
   private static final long MOST_MODEL_BYTES = 8 * GIB;
   private static final long MOST_STEPS = 1_000_000_000_000L;
 
+  /** A policy of bounds alone. */
+  public SitePolicy(Long maxModelBytes, Long maxStepsPerTask) {
+    this(maxModelBytes, maxStepsPerTask, null);
+  }
+
   /** Fills defaults and checks both bounds. */
   public SitePolicy {
+    oneClass = oneClass != null && oneClass;
     maxModelBytes = maxModelBytes == null ? GIB : maxModelBytes;
     Checks.range("policy.max-model-bytes", maxModelBytes, 1, MOST_MODEL_BYTES);
     maxStepsPerTask = maxStepsPerTask == null ? 10_000_000L : maxStepsPerTask;
@@ -54,6 +62,6 @@ public record SitePolicy(Long maxModelBytes, Long maxStepsPerTask) {
 
   /** Length of the job's model blob: its flat vector as floats. */
   static long modelBytes(JobSpec job) {
-    return (long) job.model().config().layout().parameterCount() * Float.BYTES;
+    return (long) job.modelConfig().layout().parameterCount() * Float.BYTES;
   }
 }

@@ -17,11 +17,15 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * The trainers that a site's file names: a job with a model of the family goes to the one that
@@ -73,7 +77,8 @@ public final class SiteTrainers implements LocalTrainer {
     LocalTrainer texts =
         config.data() == null
             ? null
-            : ModelTrainer.watching(config.data(), config.tokenizerPath(), engine, ownsEngine);
+            : ModelTrainer.watching(config.data(), config.tokenizerPath(), engine, ownsEngine)
+                .acceptingOneClass(config.policy().oneClass());
     return byProgram.isEmpty() ? texts : new SiteTrainers(texts, byProgram);
   }
 
@@ -132,12 +137,22 @@ public final class SiteTrainers implements LocalTrainer {
     return trainer(task.job()).evaluate(task, control);
   }
 
+  @Override
+  public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+    return trainer(job).check(job, policy);
+  }
+
+  @Override
+  public ModelConfig equip(JobSpec job, Path directory) throws IOException {
+    return trainer(job).equip(job, directory);
+  }
+
   private LocalTrainer trainer(JobSpec job) {
-    if (!(job.model().config() instanceof ExternalConfig external)) {
+    if (!(job.modelConfig() instanceof ExternalConfig external)) {
       if (texts == null) {
         throw new TaskRefusedException(
-            "this site has no texts: its own file states no data, so it takes jobs with"
-                + " model.external alone");
+            "this site has no texts and no table: its own file states no data, so it takes jobs"
+                + " with model.external alone");
       }
       return texts;
     }

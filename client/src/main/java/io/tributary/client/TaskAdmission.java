@@ -3,11 +3,14 @@ package io.tributary.client;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +48,7 @@ final class TaskAdmission {
       throw new TaskRefusedException(e.getMessage(), e);
     } catch (IllegalArgumentException | ArithmeticException e) {
       // A model whose sizes pass one by one but not together; the words are about the job alone,
-      // for what knows of this site's data throws within planOf.
+      // for what knows of this site's data throws within guarded.
       throw new TaskRefusedException("the job does not hold together: " + e.getMessage(), e);
     }
   }
@@ -78,16 +81,48 @@ final class TaskAdmission {
     }
     // An evaluation is the same for every choice.
     JobSpec here = trains ? setup.training().chosen(job) : job;
-    LocalPlan plan = planOf(here);
+    LocalPlan plan = guarded(here, () -> trainer.plan(here));
     if (trains) {
       setup.policy().objectionToSteps(plan.steps()).ifPresent(TaskAdmission::refuseFor);
     }
     return new UpdateTerms(here, plan, setup.limits());
   }
 
-  private LocalPlan planOf(JobSpec job) {
+  /** Says whether this site would train a job, by the rules by which it takes a task. */
+  SiteCheck check(byte[] jobJson) {
     try {
-      return trainer.plan(job);
+      JobSpec job = JobSpec.fromJson(jobJson);
+      SiteCheck check = check(job, setup.policy(), setup.training(), trainer);
+      LOG.info(
+          "job={} the coordinator asks whether this site could take part: {}",
+          job.name(),
+          check.refusal() == null ? "yes" : OneLine.of("no, " + check.refusal()));
+      return check;
+    } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
+      return new SiteCheck(null, OneLine.of(e)); // of the job alone
+    }
+  }
+
+  static SiteCheck check(
+      JobSpec job, SitePolicy policy, SiteTraining training, LocalTrainer trainer) {
+    try {
+      policy.objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
+      JobSpec here = job.rounds() == 0 ? job : training.chosen(job);
+      return guarded(
+          here,
+          () ->
+              trainer.check(
+                  here,
+                  plan ->
+                      policy.objectionToSteps(plan.steps()).ifPresent(TaskAdmission::refuseFor)));
+    } catch (TaskRefusedException e) {
+      return new SiteCheck(null, e.getMessage());
+    }
+  }
+
+  private static <T> T guarded(JobSpec job, Supplier<T> planning) {
+    try {
+      return planning.get();
     } catch (TaskRefusedException e) {
       throw e;
     } catch (RuntimeException e) {

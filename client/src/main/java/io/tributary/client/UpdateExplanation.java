@@ -7,14 +7,17 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.ChunkHeader;
 import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.Heartbeat;
 import io.tributary.common.wire.v1.Hello;
 import io.tributary.common.wire.v1.LogRequest;
+import io.tributary.common.wire.v1.ModelRequest;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.TaskAnswer;
 import io.tributary.common.wire.v1.TaskProgress;
@@ -101,6 +104,8 @@ public record UpdateExplanation(
           UploadCommit.getDescriptor(),
           EvaluationReport.getDescriptor(),
           LogRequest.getDescriptor(),
+          CheckAnswer.getDescriptor(),
+          ModelRequest.getDescriptor(),
           Refusal.getDescriptor());
 
   /** Fields of this name hold a sentence that this program makes up. */
@@ -108,6 +113,7 @@ public record UpdateExplanation(
 
   private static final List<String> STAYS_HOME =
       List.of(
+          "the rows of a table, and this site's own names of columns and values",
           "the texts, and any part, name or path of them",
           "the weights after local training (only their difference, transformed as above)",
           "gradients, optimizer state, activations and single losses",
@@ -156,7 +162,7 @@ public record UpdateExplanation(
         site.value(),
         job.name(),
         policy.objectionToSteps(plan.steps()).orElse(null),
-        job.model().config().layout().trainableTensors().stream()
+        job.modelConfig().layout().trainableTensors().stream()
             .map(t -> new Tensor(t.name(), t.shape(), encoding.byteCount(t.size())))
             .toList(),
         job.updateBytes(),
@@ -217,7 +223,14 @@ public record UpdateExplanation(
     metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
     String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
     line(out, evaluation, evaluationExamples);
-    line(out, "on held-out text (bytes, tokens or whole texts, by the task), and that count.");
+    line(out, "on held-out data (bytes, tokens, whole texts or rows), and that count.");
+    line(
+        out,
+        "Of classes also: how many of these examples each class has, how often it was answered,");
+    line(
+        out,
+        "and with which probability, in %d steps. Of a number: the sums of labels and squares.",
+        AnswerSums.STEPS);
     line(out, "\nAll messages that this site sends, with their fields:");
     for (Message message : messages) {
       line(out, "  %s: %s", message.name(), String.join(", ", message.fields()));

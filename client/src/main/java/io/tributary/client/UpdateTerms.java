@@ -51,7 +51,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes) {
    * @throws TaskRefusedException if it must not leave, with the reason
    */
   float[] prepare(LocalUpdate update) {
-    int expected = job.model().config().layout().trainableCount();
+    int expected = job.modelConfig().layout().trainableCount();
     if (update.delta().length != expected) {
       throw new IllegalStateException(
           "the trainer gave %s values but the layout has %s trainable ones"

@@ -102,7 +102,9 @@ final class UpdateExplanationTest {
                     "key.attempt",
                     "key.kind",
                     "loss_total",
-                    "example_count")));
+                    "example_count",
+                    "answer_counts",
+                    "answer_sums")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

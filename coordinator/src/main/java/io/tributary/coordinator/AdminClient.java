@@ -8,6 +8,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
@@ -23,6 +24,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Asks a running coordinator through its admin API, found by its home: {@code tributary job} and
@@ -71,6 +74,15 @@ public final class AdminClient implements JobReader {
   public JobSpec spec(String name) {
     byte[] json = get(path(name) + "/spec").toString().getBytes(StandardCharsets.UTF_8);
     return ConfigReader.readJson(json, JobSpec.class, "job " + name);
+  }
+
+  /** Asks every connected site whether it could take part in a job. */
+  public SortedMap<String, SiteCheck> check(JobSpec job) {
+    SortedMap<String, SiteCheck> answers = new TreeMap<>();
+    post("/v1/check", job.toJson())
+        .properties()
+        .forEach(site -> answers.put(site.getKey(), as(site.getValue(), SiteCheck.class)));
+    return answers;
   }
 
   /** Holds a job back. */

@@ -47,6 +47,7 @@ import java.util.concurrent.TimeoutException;
  * POST /v1/jobs/NAME/pause     → 200 and its {@link JobView}; 202 when it will take a while
  * POST /v1/jobs/NAME/resume
  * POST /v1/jobs/NAME/stop
+ * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name
  * GET  /v1/sites               list of {@link SiteView}: who is connected or ejected
  * POST /v1/sites/NAME/eject    → 200 and its {@link SiteView}
  * POST /v1/sites/NAME/readmit
@@ -213,7 +214,7 @@ final class AdminServer implements AutoCloseable {
     if (methods.isEmpty()) {
       return Answer.error(
           404,
-          "known paths are /v1/status, /v1/rounds, /v1/jobs, /v1/jobs/NAME,"
+          "known paths are /v1/status, /v1/rounds, /v1/check, /v1/jobs, /v1/jobs/NAME,"
               + " /v1/jobs/NAME/{spec,pause,resume,stop}, /v1/sites and"
               + " /v1/sites/NAME/{eject,readmit}");
     }
@@ -244,6 +245,12 @@ final class AdminServer implements AutoCloseable {
       case "/v1/jobs/NAME/pause" -> Map.of("POST", () -> change(name, jobs.pause(name)));
       case "/v1/jobs/NAME/resume" -> Map.of("POST", () -> change(name, jobs.resume(name)));
       case "/v1/jobs/NAME/stop" -> Map.of("POST", () -> change(name, jobs.stop(name)));
+      case "/v1/check" ->
+          Map.of(
+              "POST",
+              () ->
+                  done(sites.check(job(body)), Sites.CHECK_MILLIS + ANSWER_TIMEOUT_MILLIS, 200)
+                      .orElseGet(AdminServer::busy));
       case "/v1/sites" -> Map.of("GET", () -> seen(sites.list()));
       case "/v1/sites/NAME/eject" -> Map.of("POST", () -> seen(sites.eject(new SiteName(name))));
       case "/v1/sites/NAME/readmit" ->
@@ -261,10 +268,13 @@ final class AdminServer implements AutoCloseable {
     }
   }
 
-  private Answer submit(InputStream body) throws IOException {
+  private static JobSpec job(InputStream body) throws IOException {
     byte[] text = body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1);
-    JobSpec job = ConfigReader.readYamlText(text, JobSpec.class, "the submitted job");
-    return done(jobs.submit(job), CHANGE_TIMEOUT_MILLIS, 201)
+    return ConfigReader.readYamlText(text, JobSpec.class, "the submitted job");
+  }
+
+  private Answer submit(InputStream body) throws IOException {
+    return done(jobs.submit(job(body)), CHANGE_TIMEOUT_MILLIS, 201)
         .orElseGet(
             () ->
                 Answer.error(

@@ -1,25 +1,41 @@
 package io.tributary.coordinator;
 
+import com.google.protobuf.ByteString;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.FinishedModel;
 import io.tributary.common.wire.v1.LogRequest;
+import io.tributary.common.wire.v1.ModelRequest;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.TaskOutcome;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.LedgerAnswers;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.NewestMap;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Speaks with sites about jobs that no runner works on now: ended, paused or queued ones, and those
@@ -34,6 +50,16 @@ final class ClosedJobs {
   /** Most sites that are remembered as not told of a job's end; the newest end for each. */
   static final int MAX_UNTOLD = 8192;
 
+  /** A piece of a finished model fills one part of so many of a control frame. */
+  private static final int PIECES_A_FRAME = 4;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClosedJobs.class);
+
+  /** A completed job's model, and the sites whose updates it has taken. */
+  private record Finished(RoundRecord kept, Set<String> sites) {}
+
+  private final Map<String, Finished> finished = new NewestMap<>(MAX_ANNOUNCED);
+  private final int pieceBytes;
   private final Ledger ledger;
   private final LedgerAnswers answers;
   private final ConnectedSites sites;
@@ -44,6 +70,7 @@ final class ClosedJobs {
 
   ClosedJobs(Ledger ledger, WireLimits limits, ConnectedSites sites) {
     this.ledger = ledger;
+    this.pieceBytes = limits.maxControlFrameBytes() / PIECES_A_FRAME;
     this.answers = new LedgerAnswers(ledger, limits);
     this.sites = sites;
   }
@@ -57,14 +84,79 @@ final class ClosedJobs {
     if (ended != announcedOf) { // else they are the same, because an ended job never changes
       announced =
           ledger.jobs(JobState.ENDED, MAX_ANNOUNCED).stream()
-              .flatMap(
-                  job ->
-                      ledger.head(job.runId()).stream()
-                          .flatMap(head -> answers.entries(job.runId(), head.round(), 1).stream()))
+              .flatMap(job -> newestEntry(job).stream())
               .toList();
       announcedOf = ended;
     }
     return announced;
+  }
+
+  private Optional<Envelope> newestEntry(JobRow job) {
+    return ledger
+        .head(job.runId())
+        .flatMap(head -> answers.entries(job.runId(), head.round(), 1))
+        .map(
+            entry ->
+                entry.toBuilder()
+                    .setLogEntries(
+                        entry.getLogEntries().toBuilder()
+                            .setCompleted(job.state() == JobState.COMPLETED))
+                    .build());
+  }
+
+  /**
+   * A piece of a completed job's model, for a site that took part; an empty one if it cannot be
+   * read.
+   *
+   * @param models the directory of each job's models, by its name
+   */
+  Optional<Envelope> model(SiteName site, ModelRequest request, Function<String, Path> models) {
+    JobRow job =
+        ledger
+            .job(request.getRunId())
+            .filter(row -> row.state() == JobState.COMPLETED)
+            .orElse(null);
+    Finished model =
+        job == null ? null : finished.computeIfAbsent(job.runId(), id -> finished(job));
+    if (model == null || !model.sites().contains(site.value()) || request.getOffset() < 0) {
+      return Optional.empty();
+    }
+    FinishedModel.Builder answer =
+        FinishedModel.newBuilder()
+            .setRunId(job.runId())
+            .setRound(model.kept().round())
+            .setOffset(request.getOffset())
+            .setJobJson(request.getOffset() == 0 ? job.jobJson() : ByteString.EMPTY);
+    Path weights =
+        new ModelDirectory(models.apply(job.name())).weightsFile(model.kept().modelDigest());
+    try (FileChannel file = FileChannel.open(weights)) {
+      ByteBuffer piece =
+          ByteBuffer.allocate(
+              (int) Math.max(0, Math.min(pieceBytes, file.size() - request.getOffset())));
+      DurableFiles.readFully(file, request.getOffset(), piece, weights);
+      answer.setPiece(ByteString.copyFrom(piece.flip()));
+    } catch (IOException e) {
+      LOG.warn(
+          "job={} site={} asks for the finished model, which cannot be read: {}",
+          job.name(),
+          site,
+          e.toString());
+    }
+    return Optional.of(Envelope.newBuilder().setFinishedModel(answer).build());
+  }
+
+  private Finished finished(JobRow job) {
+    List<RoundRecord> records = JobViews.records(ledger, job);
+    Set<String> trained =
+        records.stream()
+            .flatMap(record -> record.sites().stream())
+            .filter(site -> site.updateDigest() != null)
+            .map(RoundRecord.Site::site)
+            .collect(Collectors.toSet());
+    return new BestRound(job.spec(), records)
+        .kept(true)
+        .map(kept -> new Finished(kept, trained))
+        .orElse(null);
   }
 
   /** What a site hears that asks for entries of a job's log; nothing if there are none. */
@@ -120,7 +212,9 @@ final class ClosedJobs {
           .orElse(List.of())
           .forEach(task -> participants.add(task.site()));
     }
-    tellEnded(participants, LedgerAnswers.jobEnded(job));
+    tellEnded(
+        participants,
+        LedgerAnswers.jobEnded(job, new BestRound(job.spec(), JobViews.records(ledger, job))));
   }
 
   /**

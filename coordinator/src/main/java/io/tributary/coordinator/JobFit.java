@@ -28,7 +28,7 @@ final class JobFit {
    * @throws UserErrorException naming what does not fit, and what to do
    */
   static void require(JobSpec job, WireLimits limits, long usableDiskBytes) {
-    Layout layout = job.model().config().layout();
+    Layout layout = job.modelConfig().layout();
     long modelBytes = (long) layout.parameterCount() * Float.BYTES;
     long updateBytes = job.updateBytes();
     int unusedChunkBytes = limits.chunkBytesFor(modelBytes); // throws when it cannot be sent

@@ -208,8 +208,8 @@ final class JobQueue implements Jobs {
     if (row.state().isEnded()) {
       throw refused(
           ("this very job %1$s was run already, %2$s; `tributary job show %1$s` says where its"
-               + " model is: to train again, give it another name or choose another `home` in the"
-               + " configuration")
+                  + " model is: to train again, give it another name or choose another `home` in the"
+                  + " configuration")
               .formatted(row.name(), described(row)));
     }
     return row; // also a paused one: whoever starts this process again need not be its operator

@@ -13,7 +13,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param reason why it is paused or has ended without a result
  * @param round rounds committed so far
  * @param rounds how many there will be
- * @param modelDigest SHA-256 of the newest published model; absent if there is none
+ * @param modelDigest SHA-256 of the finished model, or else the newest published one; absent if
+ *     there is none
  * @param modelDirectory where it is; absent if there is none
  * @param submittedAt in ISO 8601, by the coordinator's clock
  */

@@ -4,8 +4,10 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
@@ -19,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -75,9 +76,16 @@ final class JobViews {
         row.reason().isEmpty() ? null : row.reason(),
         head.map(ModelRow::round).orElse(0),
         row.spec().rounds(),
-        head.map(ModelRow::digest).orElse(null),
+        keptDigest(row),
         head.map(model -> modelDirectories.apply(row.name()).toString()).orElse(null),
         row.submittedAt().toString());
+  }
+
+  /** Of the model that the job's directory describes; null if there is none. */
+  private String keptDigest(JobRow row) {
+    return row.state() == JobState.COMPLETED && row.spec().keep() == JobSpec.Keep.BEST
+        ? new BestRound(row.spec(), records(ledger, row)).kept(true).orElseThrow().modelDigest()
+        : ledger.head(row.runId()).map(ModelRow::digest).orElse(null);
   }
 
   List<JobView> all() {
@@ -107,7 +115,7 @@ final class JobViews {
   /** A job that is not worked on, as the ledger has it. */
   JobStatus status(JobRow row, SortedSet<SiteName> connected) {
     Optional<ModelRow> head = ledger.head(row.runId());
-    List<RoundRecord> records = records(row);
+    List<RoundRecord> records = records(ledger, row);
     return new JobStatus(
         row.name(),
         states.apply(row),
@@ -148,27 +156,30 @@ final class JobViews {
   /** What is printed last of a job that has ended without a runner, or in an earlier process. */
   JobSummary summary(JobRow row) {
     Optional<ModelRow> head = ledger.head(row.runId());
-    List<RoundRecord.HeldOut> losses =
-        records(row).stream().map(RoundRecord::heldOut).filter(Objects::nonNull).toList();
-    RoundRecord.HeldOut last = losses.isEmpty() ? null : losses.get(losses.size() - 1);
+    List<RoundRecord> records = records(ledger, row);
+    BestRound best = new BestRound(row.spec(), records);
+    boolean completed = row.state() == JobState.COMPLETED;
+    RoundRecord.HeldOut last = best.kept(completed).map(RoundRecord::heldOut).orElse(null);
     String noLoss = last == null ? null : last.whyNoLoss();
     return new JobSummary(
         row.name(),
         label(row.state()),
         row.reason().isEmpty() ? noLoss : row.reason(),
         head.map(ModelRow::round).orElse(0),
-        last == null ? null : losses.get(0).loss(),
+        last == null ? null : records.get(0).heldOut().loss(),
         last == null ? null : last.loss(),
-        head.map(ModelRow::digest).orElse(null),
+        keptDigest(row),
         head.map(model -> modelDirectories.apply(row.name()).toString()).orElse(null),
         0,
         0,
         0,
         null,
-        null);
+        null,
+        last == null ? null : last.scores(),
+        best.remark(completed));
   }
 
-  private List<RoundRecord> records(JobRow row) {
+  static List<RoundRecord> records(Ledger ledger, JobRow row) {
     List<RoundRecord> records = new ArrayList<>();
     for (String json : ledger.records(row.runId())) {
       try {

@@ -2,12 +2,18 @@ package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ProtocolException;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.Refusal;
@@ -15,10 +21,15 @@ import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.EjectedSites;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -34,6 +45,18 @@ import org.slf4j.LoggerFactory;
 final class Sites {
   private static final Logger LOG = LoggerFactory.getLogger(Sites.class);
 
+  /** How long sites have to say whether they could take part in a job. */
+  static final long CHECK_MILLIS = 7_000;
+
+  /** A question to all sites that is not answered yet. */
+  private record Check(
+      Set<String> columns,
+      Set<SiteName> awaited,
+      SortedMap<String, SiteCheck> answers,
+      CompletableFuture<SortedMap<String, SiteCheck>> done) {}
+
+  private final Map<Long, Check> checks = new HashMap<>();
+  private long lastCheck;
   private final Executor owner;
   private final Timer timer;
   private final ConnectedSites connected;
@@ -124,6 +147,74 @@ final class Sites {
     }
     connected.expel(site);
     active.disconnected(site);
+  }
+
+  // ---- who could take part ----
+
+  /** Asks every connected site whether it could take part in a job; nothing is trained or kept. */
+  CompletableFuture<SortedMap<String, SiteCheck>> check(JobSpec job) {
+    return OwnerThread.ask(owner, () -> begin(job));
+  }
+
+  private CompletableFuture<SortedMap<String, SiteCheck>> begin(JobSpec job) {
+    long id = ++lastCheck;
+    Check check =
+        new Check(new HashSet<>(), connected.names(), new TreeMap<>(), new CompletableFuture<>());
+    checks.put(id, check);
+    if (job.modelConfig() instanceof TableConfig table) {
+      table.features().forEach(feature -> check.columns().add(feature.name()));
+      check.columns().add(table.label().name());
+    }
+    Envelope request =
+        Envelope.newBuilder()
+            .setCheckRequest(
+                CheckRequest.newBuilder().setId(id).setJobJson(ByteString.copyFrom(job.toJson())))
+            .build();
+    for (SiteName site : check.awaited()) {
+      boolean unusedSent = connected.send(site, request);
+      check
+          .answers()
+          .put(
+              site.value(),
+              new SiteCheck(
+                  null,
+                  "no answer within "
+                      + CHECK_MILLIS
+                      + " ms: it may still be reading its data, ask again"));
+    }
+    Runnable unusedCancel =
+        timer.schedule(
+            timer.nowMillis() + (check.awaited().isEmpty() ? 0 : CHECK_MILLIS),
+            () -> checks.remove(id).done().complete(check.answers()));
+    return check.done();
+  }
+
+  private void checked(SiteName site, CheckAnswer answer) {
+    Check check = checks.get(answer.getId());
+    if (check == null || !check.awaited().remove(site)) {
+      return;
+    }
+    Map<String, Long> unknown = new HashMap<>(answer.getUnknownValuesMap());
+    unknown.keySet().retainAll(check.columns()); // a site's words are shown only as its reason
+    check
+        .answers()
+        .put(
+            site.value(),
+            new SiteCheck(
+                answer.hasUsableRows() ? answer.getUsableRows() : null,
+                answer.getMissingColumnsList().stream()
+                    .filter(check.columns()::contains)
+                    .distinct()
+                    .toList(),
+                unknown,
+                answer.getOtherUnitsList().stream()
+                    .filter(check.columns()::contains)
+                    .distinct()
+                    .toList(),
+                answer.getReason().isEmpty() ? null : OneLine.of(answer.getReason())));
+    if (check.awaited().isEmpty()) {
+      check.done().complete(check.answers());
+    }
   }
 
   // ---- what sites do ----
@@ -225,6 +316,12 @@ final class Sites {
     try {
       if (message.hasLogRequest()) {
         entries(site, message);
+      } else if (message.hasCheckAnswer()) {
+        checked(site, message.getCheckAnswer());
+      } else if (message.hasModelRequest()) {
+        closed
+            .model(site, message.getModelRequest(), active::models)
+            .ifPresent(piece -> connected.send(site, piece));
       } else {
         ofTask(site, JobRunner.taskOf(message), message);
       }

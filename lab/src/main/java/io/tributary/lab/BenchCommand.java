@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
     description = "Measure this machine beside a limit or a peer.",
     subcommands = {
       BenchTrainCommand.class,
+      BenchTableCommand.class,
       BenchTrainerCommand.class,
       BenchSteadyCommand.class,
       BenchAttentionCommand.class,

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class DropoutTableTest {
   private static RoundLine line(int round, String outcome, int folded) {
     return new RoundLine(
-        round, 1, outcome, 20, folded, 20 - folded, 0, 0, 2.0, 100, 1, 1.0, 2.0, "digest");
+        round, 1, outcome, 20, folded, 20 - folded, 0, 0, 2.0, 100, 1, 1.0, 2.0, "digest", null);
   }
 
   private static SimulationResult result(double dropout, long seed, double loss, int... folded) {
@@ -42,7 +42,9 @@ class DropoutTableTest {
         1.0,
         null,
         "out",
-        lines);
+        lines,
+        null,
+        null);
   }
 
   private static DropoutTable table() {

@@ -129,8 +129,7 @@ public final class FederationHome {
    * @param tokenizer a {@code tokenizer.json}, or null for bytes alone
    */
   @SuppressWarnings("ArrayRecordComponent") // written, never compared
-  public record SiteFiles(
-      String fileName, byte[] content, Map<String, String> reading, Path tokenizer) {
+  public record SiteFiles(String fileName, byte[] content, Map<String, ?> reading, Path tokenizer) {
     static SiteFiles ofText(byte[] text) {
       return new SiteFiles("text.txt", text, Map.of(), null);
     }

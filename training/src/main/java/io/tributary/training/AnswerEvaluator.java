@@ -1,5 +1,6 @@
 package io.tributary.training;
 
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.engine.TokenBatch;
@@ -14,12 +15,12 @@ final class AnswerEvaluator {
   private double loss;
   private long targets;
   private long right;
-  private final ConfusionMatrix confusions; // of a classifier
+  private final AnswerSums.Counter counter; // of a classifier
 
   /** An evaluator of batches of B sequences. */
   AnswerEvaluator(TextModelConfig config, int sequences) {
     boolean classifier = config.head().kind() == HeadRules.Kind.CLASSIFICATION;
-    this.confusions = classifier ? new ConfusionMatrix(config.head().classes()) : null;
+    this.counter = classifier ? new AnswerSums.Counter(config.head().classes()) : null;
     this.answers = classifier ? config.head().classes() : config.vocabularySize();
     this.evaluatedSlots = classifier ? sequences : sequences * config.contextLength();
   }
@@ -54,8 +55,12 @@ final class AnswerEvaluator {
     targets++;
     int answer = firstOf(logits, from, largest);
     right += answer == target && logits[from + answer] == largest ? 1 : 0; // NaN never is
-    if (confusions != null) {
-      confusions.add(target, answer);
+    if (counter != null) {
+      double[] probabilities = new double[answers];
+      for (int i = 0; i < answers; i++) {
+        probabilities[i] = Math.exp(logits[from + i] - largest) / sum;
+      }
+      counter.add(target, probabilities);
     }
   }
 
@@ -68,13 +73,8 @@ final class AnswerEvaluator {
     return answer;
   }
 
-  /** What a classifier took for what. */
-  ConfusionMatrix confusions() {
-    return confusions;
-  }
-
   /** All that was added. */
   Evaluation evaluation() {
-    return new Evaluation(loss, targets, right);
+    return new Evaluation(loss, targets, right, counter == null ? AnswerSums.NONE : counter.sums());
   }
 }

@@ -1,13 +1,16 @@
 package io.tributary.training;
 
+import io.tributary.common.job.AnswerSums;
+
 /**
  * A model's cross-entropy on held-out data.
  *
  * @param totalLoss sum over what was to be predicted
  * @param targetCount number of predictions: tokens, or of a classifier texts
  * @param rightCount those whose right answer the model held most probable
+ * @param answers of a classifier or a regression
  */
-public record Evaluation(double totalLoss, long targetCount, long rightCount) {
+public record Evaluation(double totalLoss, long targetCount, long rightCount, AnswerSums answers) {
   /** Mean of −ln p over the predictions; NaN if there was none. */
   public double meanLoss() {
     return targetCount == 0 ? Double.NaN : totalLoss / targetCount;

@@ -1,7 +1,6 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.engine.ComputeThreads;
@@ -86,10 +85,15 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Steps that a task takes on this data. */
   public static int stepCount(ExampleSource data, LocalTraining local) {
+    return stepCount(data.trainingCount(), local);
+  }
+
+  /** Steps that a task takes on so many examples. */
+  public static int stepCount(int trainingCount, LocalTraining local) {
     if (local.steps() != null) {
       return local.steps();
     }
-    long examples = (long) data.trainingCount() * local.epochs();
+    long examples = (long) trainingCount * local.epochs();
     return Math.toIntExact((examples + local.batchSize() - 1) / local.batchSize());
   }
 
@@ -157,29 +161,12 @@ public final class TrainingEngine implements AutoCloseable {
    */
   public Evaluation evaluate(
       float[] parameters, ExampleSource data, LongConsumer progress, Runnable checkNotCancelled) {
-    return evaluated(parameters, data, progress, checkNotCancelled).evaluation();
-  }
-
-  /**
-   * What a classifier takes for what on the held-out part.
-   *
-   * @param parameters flat vector, unchanged
-   */
-  public ConfusionMatrix confusions(float[] parameters, ExampleSource data) {
-    if (config.head().kind() != HeadRules.Kind.CLASSIFICATION) {
-      throw new IllegalArgumentException("the model is no classifier: " + config.head().kind());
-    }
-    return evaluated(parameters, data, done -> {}, () -> {}).confusions();
-  }
-
-  private AnswerEvaluator evaluated(
-      float[] parameters, ExampleSource data, LongConsumer progress, Runnable checkNotCancelled) {
     requireFitting(parameters, data);
     Examples examples = data.heldOut();
     int batchSize = evaluationBatch(examples.count());
     AnswerEvaluator evaluator = new AnswerEvaluator(config, batchSize);
     if (examples.count() == 0) {
-      return evaluator;
+      return evaluator.evaluation();
     }
     boolean headOnly = FrozenFeatures.serve(config);
     float[] used = headOnly ? head(parameters, examples, checkNotCancelled) : parameters;
@@ -197,7 +184,7 @@ public final class TrainingEngine implements AutoCloseable {
       evaluator.add(model.logits(used, batch), batch);
       progress.accept(evaluator.evaluation().targetCount());
     }
-    return evaluator;
+    return evaluator.evaluation();
   }
 
   /**

@@ -39,7 +39,7 @@ final class AloneBaseline {
    * @return the weights with the lowest own held-out loss
    */
   float[] train(SiteName site, LocalTrainer trainer, int rounds) {
-    Layout layout = job.model().config().layout();
+    Layout layout = job.modelConfig().layout();
     float[] weights = InitialWeights.create(layout, job.seed());
     float[] best = weights;
     double bestLoss = loss(judge(trainer, 0, weights));

@@ -82,7 +82,12 @@ abstract class Demo<R> {
   abstract R run(Path directory) throws IOException, InterruptedException;
 
   /** Starts the sites, and returns the names of their processes. */
-  abstract List<String> startSites(LocalFederation federation) throws IOException;
+  List<String> startSites(LocalFederation federation) throws IOException {
+    for (String site : federation.home().sites()) {
+      federation.startSite(site);
+    }
+    return federation.home().sites();
+  }
 
   /**
    * Looks at the federation several times a second.
@@ -104,7 +109,7 @@ abstract class Demo<R> {
       scratch.ifPresent(own -> own.endFirst(federation::close));
       ManagedProcess coordinator = federation.startCoordinator();
       List<String> clients = startSites(federation);
-      RoundTable table = new RoundTable(out, unit);
+      RoundTable table = new RoundTable(out, unit, JobSpec.read(home.job()).objective());
       table.header();
       LiveLine.show(JobLine.of(federation.admin(), home.sites().size()));
       long startDeadline = System.nanoTime() + LONGEST_START.toNanos();
@@ -179,5 +184,9 @@ abstract class Demo<R> {
     } else {
       say("The model was in a temporary directory that is deleted now; --keep keeps it.");
     }
+  }
+
+  static String number(Double value) {
+    return value == null ? "-" : String.format(Locale.ROOT, "%.3f", value);
   }
 }

@@ -1,5 +1,7 @@
 package io.tributary.cli.demo;
 
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.Scores;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ final class RoundTable {
 
   private final PrintWriter out;
   private final String unit;
+  private final Objective objective;
   private int lastRound = -1;
   private int lastAttempt;
 
@@ -21,7 +24,8 @@ final class RoundTable {
    *
    * @param unit what a loss is per
    */
-  RoundTable(PrintWriter out, String unit) {
+  RoundTable(PrintWriter out, String unit, Objective objective) {
+    this.objective = objective;
     this.unit = unit;
     this.out = out;
   }
@@ -29,7 +33,7 @@ final class RoundTable {
   void header() {
     line("held-out: loss in bits (b) and nats (n), lower is better");
     line(
-        "%5s  %8s  %12s  %12s  %7s  %7s  %7s  %s",
+        "%5s  %8s  %12s  %12s  %7s  %7s  %7s%s  %s",
         "round",
         "reported",
         "held-out b/" + unit,
@@ -37,6 +41,7 @@ final class RoundTable {
         "MB up",
         "MB down",
         "seconds",
+        Scores.heads(objective),
         "dropped");
   }
 
@@ -61,7 +66,7 @@ final class RoundTable {
     long folded = record.sites().stream().filter(site -> site.state().equals("folded")).count();
     Double nats = record.heldOut() == null ? null : record.heldOut().loss();
     line(
-        "%5d  %8s  %12s  %12s  %7.1f  %7.1f  %7.1f  %s",
+        "%5d  %8s  %12s  %12s  %7.1f  %7.1f  %7.1f%s  %s",
         record.round(),
         record.sites().isEmpty() ? "-" : folded + "/" + record.sites().size(),
         nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats / LN_2),
@@ -69,6 +74,7 @@ final class RoundTable {
         record.bytesUp() / MEGA,
         record.bytesDown() / MEGA,
         record.seconds(),
+        Scores.cells(nats == null ? null : record.heldOut().scores()),
         dropped(record));
   }
 

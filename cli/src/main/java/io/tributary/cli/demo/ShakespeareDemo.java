@@ -101,7 +101,7 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
     texts.forEach((name, text) -> say("  %-20s %,9d bytes", name, text.length));
     say(
         "Model: %,d parameters; %d rounds of federated averaging over mutual TLS on loopback.",
-        job.model().config().layout().parameterCount(), job.rounds());
+        job.modelConfig().layout().parameterCount(), job.rounds());
     say("Files and logs: %s", home.directory());
     say("");
   }
@@ -109,11 +109,8 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
     List<String> sites = federation.home().sites();
-    killer = new SiteKiller(federation, sites.get(1), options.rounds);
-    for (String site : sites) {
-      federation.startSite(site);
-    }
-    return sites;
+    killer = new SiteKiller(federation, sites.get(1), options.rounds, false);
+    return super.startSites(federation);
   }
 
   @Override

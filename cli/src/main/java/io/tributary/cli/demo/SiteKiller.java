@@ -27,10 +27,17 @@ final class SiteKiller {
   private final LocalFederation federation;
   private final String victim;
   private final int killRound;
+  private final boolean quick;
   private State state = State.WAITING;
 
-  /** Will kill {@code victim} in round 2, or in the only round. */
-  SiteKiller(LocalFederation federation, String victim, int rounds) {
+  /**
+   * Will kill {@code victim} in round 2, or in the only round.
+   *
+   * @param quick for rounds of milliseconds: it is killed at whatever it does from then on, and
+   *     started again at once
+   */
+  SiteKiller(LocalFederation federation, String victim, int rounds, boolean quick) {
+    this.quick = quick;
     this.federation = federation;
     this.victim = victim;
     this.killRound = Math.min(2, rounds);
@@ -43,11 +50,18 @@ final class SiteKiller {
     boolean connected = site.map(JobStatus.Site::connected).orElse(false);
     switch (state) {
       case WAITING -> {
-        if (status.round() == killRound && site.map(SiteKiller::midTraining).orElse(false)) {
+        if (quick
+            ? status.round() > 0 && status.round() < status.rounds()
+            : status.round() == killRound && site.map(SiteKiller::midTraining).orElse(false)) {
           long pid = federation.process(victim).pid();
           federation.kill(victim);
           state = State.KILLED;
-          return Optional.of("killed site " + victim + " (process " + pid + ") while it trained");
+          return Optional.of(
+              "killed site "
+                  + victim
+                  + " (process "
+                  + pid
+                  + (quick ? ") in the middle of the job" : ") while it trained"));
         }
       }
       case KILLED -> {
@@ -55,7 +69,7 @@ final class SiteKiller {
             status.history().stream().anyMatch(record -> record.round() == killRound)
                 || status.round() > killRound;
         boolean last = killRound == status.rounds();
-        if (over || (last && !connected)) {
+        if (quick ? !connected : over || (last && !connected)) {
           federation.startSite(victim);
           state = State.RESTARTED;
           return Optional.of("started site " + victim + " again");

@@ -4,6 +4,7 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.StartingWeights;
 import io.tributary.common.tensor.Layout;
@@ -16,7 +17,6 @@ import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
-import io.tributary.training.ConfusionMatrix;
 import io.tributary.training.ResidentMemory;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
@@ -89,7 +89,7 @@ public final class SpamDemo extends Demo<SpamResult> {
     float[] initial = initialWeights(job, imported);
     Counted shown = new Counted();
     LiveLine.show(shown);
-    try (SpamEvaluator evaluator = new SpamEvaluator(job, home, cores, shown)) {
+    try (Comparison evaluator = new Comparison(job, home, cores, shown)) {
       SpamResult result = conclude(evaluator, initial, summary, startNanos, federationSeconds);
       LiveLine.finish();
       sayNext(job, summary, home);
@@ -131,7 +131,7 @@ public final class SpamDemo extends Demo<SpamResult> {
                 list.size(),
                 SpamSites.spam(list),
                 100.0 * SpamSites.spam(list) / list.size()));
-    Layout layout = job.model().config().layout();
+    Layout layout = job.modelConfig().layout();
     say(
         "Model: all-MiniLM-L6-v2, %,d parameters, of which %,d are trained (--tune %s); %d rounds"
             + " over mutual TLS on loopback.",
@@ -177,7 +177,7 @@ public final class SpamDemo extends Demo<SpamResult> {
   /** The weights that the coordinator started from: they follow from the job and the import. */
   private static float[] initialWeights(JobSpec job, Path imported) throws IOException {
     ModelDirectory model = new ModelDirectory(imported);
-    Layout layout = job.model().config().layout();
+    Layout layout = job.modelConfig().layout();
     float[] weights = new float[layout.parameterCount()];
     try (StartingWeights stream =
         StartingWeights.open(
@@ -191,7 +191,7 @@ public final class SpamDemo extends Demo<SpamResult> {
   }
 
   private SpamResult conclude(
-      SpamEvaluator evaluator,
+      Comparison evaluator,
       float[] initial,
       JobSummary summary,
       long startNanos,
@@ -262,12 +262,12 @@ public final class SpamDemo extends Demo<SpamResult> {
   }
 
   /** Scores a model on the union, and at each site that holds out both kinds. */
-  private double score(SpamEvaluator evaluator, float[] weights, Map<String, Double> own) {
+  private double score(Comparison evaluator, float[] weights, Map<String, Double> own) {
     double union = evaluator.union(weights).macroF1();
     for (String site : mails.keySet()) {
-      ConfusionMatrix matrix = evaluator.own(site, weights);
-      if (matrix.hasSeveralClasses()) {
-        own.put(site, matrix.macroF1());
+      Scores scores = evaluator.own(site, weights);
+      if (scores.majorityAccuracy() < 1) {
+        own.put(site, scores.macroF1());
       }
     }
     return union;
@@ -298,9 +298,5 @@ public final class SpamDemo extends Demo<SpamResult> {
         result.peakResidentBytes() == null
             ? "unknown memory"
             : String.format(Locale.ROOT, "%.1f GB", result.peakResidentBytes() / 1e9));
-  }
-
-  private static String number(Double value) {
-    return value == null ? "-" : String.format(Locale.ROOT, "%.3f", value);
   }
 }

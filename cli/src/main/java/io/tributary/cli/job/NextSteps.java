@@ -2,6 +2,10 @@ package io.tributary.cli.job;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.Scores;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.PrintWriter;
@@ -14,8 +18,6 @@ import java.util.List;
 public final class NextSteps {
   /** How this process was called, as the launcher tells. */
   private static final String COMMAND = "tributary.command";
-
-  private static final String TOKENIZER = "tokenizer.json";
 
   private NextSteps() {}
 
@@ -47,12 +49,7 @@ public final class NextSteps {
   static List<String> words(JobSpec job, JobSummary summary, Path coordinator) {
     List<String> lines = new ArrayList<>();
     if (summary.modelDirectory() != null) {
-      Path models = Path.of(summary.modelDirectory());
-      String model = " --model " + word(shown(models));
-      lines.add(
-          speaks(job, models)
-              ? "generate" + model + " --prompt \"To be, or not\""
-              : "model show" + model);
+      lines.add(use(job.modelConfig(), Path.of(summary.modelDirectory()), ""));
     }
     String config = " --config " + word(coordinator.toString());
     lines.add("job show " + word(job.name()) + config);
@@ -60,12 +57,44 @@ public final class NextSteps {
     return lines;
   }
 
+  /** Prints how good a job's model is, and which round was best; either may be null. */
+  public static void verdict(PrintWriter out, Scores scores, String remark) {
+    if (remark != null) {
+      out.println(remark);
+    }
+    if (scores != null) {
+      out.println("held-out: " + scores.sentence());
+    }
+  }
+
+  /** One line that says where a site's finished model is, and how to use it there. */
+  public static String atSite(Path models, Path site) {
+    return "The finished model is in %s. Use it: %s %s"
+        .formatted(
+            shown(models),
+            word(System.getProperty(COMMAND, "tributary")),
+            use(
+                new ModelDirectory(models).description().config(),
+                models,
+                " --config " + word(site.toString())));
+  }
+
+  private static String use(ModelConfig config, Path models, String reading) {
+    String model = " --model " + word(shown(models));
+    if (config instanceof TableConfig || Objective.of(config) == Objective.CLASSIFICATION) {
+      return "predict" + model + reading + " --data new.csv --out answers.csv";
+    }
+    return speaks(config, models)
+        ? "generate" + model + " --prompt \"To be, or not\""
+        : "model show" + model;
+  }
+
   /** Whether {@code generate} can use the model as it lies there. */
-  private static boolean speaks(JobSpec job, Path models) {
-    return job.model().config() instanceof TextModelConfig text
+  private static boolean speaks(ModelConfig config, Path models) {
+    return config instanceof TextModelConfig text
         && Objective.of(text) == Objective.LANGUAGE_MODEL
         && (text.tokenizer().equals(TextModelConfig.BYTES)
-            || Files.exists(models.resolve(TOKENIZER)));
+            || Files.exists(models.resolve(ModelDirectory.TOKENIZER_FILE)));
   }
 
   /** Seen from here, if it lies below. */

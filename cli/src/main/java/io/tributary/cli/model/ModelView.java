@@ -1,18 +1,25 @@
 package io.tributary.cli.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 
 /** What the model commands show of one model: a record for JSON, and the same as text. */
-public record ModelView(Summary summary, List<Tensor> tensors) {
+public record ModelView(
+    Summary summary,
+    List<Tensor> tensors,
+    @JsonInclude(JsonInclude.Include.NON_NULL) TableConfig table) {
   private static final double PERCENT = 100;
 
   /**
@@ -67,7 +74,8 @@ public record ModelView(Summary summary, List<Tensor> tensors) {
             trainable,
             (double) trainable / layout.parameterCount(),
             UpdateRules.DEFAULT.encoding().byteCount(trainable)),
-        layout.tensors().stream().map(ModelView::tensor).toList());
+        layout.tensors().stream().map(ModelView::tensor).toList(),
+        description.table());
   }
 
   private static Tensor tensor(TensorSpec tensor) {
@@ -95,7 +103,21 @@ public record ModelView(Summary summary, List<Tensor> tensors) {
   public void printSummary(PrintWriter out) {
     fact(out, "run", "%s, round %d", summary.run(), summary.round());
     fact(out, "weights", "%s", summary.digest());
-    if (summary.program() == null) {
+    if (table != null) {
+      fact(
+          out,
+          "reads",
+          "%s",
+          table.features().stream().map(Feature::name).collect(Collectors.joining(", ")));
+      fact(
+          out,
+          "answers",
+          "%s: %s",
+          table.label().name(),
+          table.label().classes() == null
+              ? "a number"
+              : String.join(", ", table.label().classes()));
+    } else if (summary.program() == null) {
       fact(out, "model", "%s, %s", summary.stack(), summary.head());
       fact(out, "context length", "%,d tokens", summary.contextLength());
       fact(out, "vocabulary", "%,d tokens", summary.vocabularySize());

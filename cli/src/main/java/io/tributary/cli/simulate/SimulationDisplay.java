@@ -1,7 +1,10 @@
 package io.tributary.cli.simulate;
 
+import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.TimeLeft;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.Scores;
 import io.tributary.simulation.virtual.RoundLine;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationResult;
@@ -16,6 +19,8 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
 
   private final PrintWriter out;
   private final double rounds;
+  private final String unit;
+  private final Objective objective;
   private final TimeLeft timeLeft = new TimeLeft(System::nanoTime);
   private final LongAdder steps = new LongAdder();
   private final LongAdder tasks = new LongAdder();
@@ -27,7 +32,9 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
    *
    * @param rounds how many, times the share of the sites that each asks
    */
-  public SimulationDisplay(PrintWriter out, double rounds) {
+  public SimulationDisplay(PrintWriter out, double rounds, String unit, Objective objective) {
+    this.unit = unit;
+    this.objective = objective;
     this.out = out;
     this.rounds = rounds;
   }
@@ -36,16 +43,16 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   public void started(int sites, long smallestBytes, long largestBytes, long stepsOfRound) {
     this.sites = sites;
     allSteps = Math.round(rounds * stepsOfRound);
-    say("%d virtual sites with %,d to %,d bytes of text each.", sites, smallestBytes, largestBytes);
+    say("%d virtual sites with %,d to %,d %s each.", sites, smallestBytes, largestBytes, unit);
     say("held-out: loss, lower is better");
     say(
-        COLUMNS,
+        COLUMNS + Scores.heads(objective),
         "round",
         "outcome",
         "folded/selected",
         "dropped",
         "late",
-        "held-out n/B",
+        "held-out",
         "seconds",
         "training");
   }
@@ -73,7 +80,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     long done = steps.sum();
     if (done == 0) {
       return Activity.working(
-          "evaluated at " + tasks + " of " + sites + " sites, before the first step");
+          "evaluated at "
+              + Math.min(sites, tasks.sum())
+              + " of "
+              + sites
+              + " sites, before the first step");
     }
     String more = ", " + tasks + " tasks done";
     if (done > allSteps) { // which sites a round asks is drawn
@@ -85,16 +96,17 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
 
   static String row(RoundLine line) {
     return String.format(
-        Locale.ROOT,
-        COLUMNS,
-        line.round(),
-        line.outcome(),
-        line.folded() + "/" + line.selected(),
-        line.dropped(),
-        line.late(),
-        number("%.4f", line.heldOutLoss()),
-        number("%.2f", line.wallSeconds()),
-        number("%.2f", line.trainingSeconds()));
+            Locale.ROOT,
+            COLUMNS,
+            line.round(),
+            line.outcome(),
+            line.folded() + "/" + line.selected(),
+            line.dropped(),
+            line.late(),
+            number("%.4f", line.heldOutLoss()),
+            number("%.2f", line.wallSeconds()),
+            number("%.2f", line.trainingSeconds()))
+        + Scores.cells(line.scores());
   }
 
   private static String number(String format, Double value) {
@@ -112,6 +124,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
         number("%.4f", result.finalLoss()),
         number("%.4f", result.initialLoss()),
         result.droppedSites());
+    NextSteps.verdict(out, result.scores(), result.remark());
     say("Model %s", result.modelDigest());
     if (result.overheadRatio() != null) {
       Long peak = result.peakResidentBytes();

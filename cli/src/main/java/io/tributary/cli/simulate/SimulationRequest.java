@@ -7,7 +7,9 @@ import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.examples.shakespeare.RoleSites;
 import io.tributary.examples.shakespeare.SpokenPlays;
+import io.tributary.simulation.virtual.Attack;
 import io.tributary.simulation.virtual.Partition;
+import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationRules;
 import io.tributary.simulation.virtual.SourceText;
@@ -42,6 +44,11 @@ public record SimulationRequest(
    * @param out where the simulation lives
    */
   public SimulationOptions resolve(Path out) throws IOException {
+    return resolve(out, null);
+  }
+
+  /** The same with the rows of a table, which were read already, in place of texts. */
+  public SimulationOptions resolve(Path out, SimulatedData rows) throws IOException {
     Partition dealt;
     try {
       dealt = Partition.parse(partition);
@@ -50,11 +57,11 @@ public record SimulationRequest(
     }
     JobSpec fitted =
         SimulationRules.fit(JobSpec.read(job), sites, dropout, seed, rounds, cohort, quorum);
-    Data texts = read(data, dealt, sites);
+    Data read = rows == null ? read(data, dealt, sites) : new Data(rows, fileName(data));
     return new SimulationOptions(
         fitted,
-        texts.texts(),
-        texts.name(),
+        read.data(),
+        read.name(),
         sites,
         dealt,
         dropout,
@@ -62,11 +69,12 @@ public record SimulationRequest(
             ? Math.max(1, Runtime.getRuntime().availableProcessors() / Math.max(1, threads))
             : workers,
         threads,
-        out);
+        out,
+        Attack.NONE);
   }
 
   /** The texts that are dealt to the sites, and what people call them. */
-  private record Data(List<SourceText> texts, String name) {}
+  private record Data(SimulatedData data, String name) {}
 
   /**
    * Reads the texts: each file of {@code path}, or each speaking role of the plays; with {@code
@@ -92,7 +100,7 @@ public record SimulationRequest(
       SpokenPlays.read()
           .forEach(role -> texts.add(SourceText.of(role.play() + "/" + role.name(), role.text())));
     }
-    return new Data(texts, "plays");
+    return new Data(new SimulatedData.Texts(texts), "plays");
   }
 
   private static Data files(Path path) throws IOException {
@@ -103,7 +111,7 @@ public record SimulationRequest(
         texts.add(new SourceText(name, TextDataset.read(file).bytes()));
       }
     }
-    return new Data(texts, fileName(path.toAbsolutePath().normalize()));
+    return new Data(new SimulatedData.Texts(texts), fileName(path.toAbsolutePath().normalize()));
   }
 
   private static String fileName(Path path) {

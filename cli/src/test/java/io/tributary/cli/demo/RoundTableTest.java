@@ -2,6 +2,7 @@ package io.tributary.cli.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.job.Objective;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -11,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 class RoundTableTest {
   private final StringWriter text = new StringWriter();
-  private final RoundTable table = new RoundTable(new PrintWriter(text), "B");
+  private final RoundTable table =
+      new RoundTable(new PrintWriter(text), "B", Objective.LANGUAGE_MODEL);
 
   private static RoundRecord record(int round, int attempt, String outcome, Double loss) {
     RoundRecord.HeldOut heldOut =

@@ -2,6 +2,7 @@ package io.tributary.cli.simulate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.job.Objective;
 import io.tributary.simulation.virtual.RoundLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -9,12 +10,13 @@ import org.junit.jupiter.api.Test;
 
 class SimulationDisplayTest {
   private static final RoundLine LINE =
-      new RoundLine(3, 1, "committed", 9, 7, 1, 1, 0, 1.75, 100, 4.5, 2.5, 4.0, "digest");
+      new RoundLine(3, 1, "committed", 9, 7, 1, 1, 0, 1.75, 100, 4.5, 2.5, 4.0, "digest", null);
 
   @Test
   void eachRoundIsALineAsItComes() {
     StringWriter out = new StringWriter();
-    SimulationDisplay display = new SimulationDisplay(new PrintWriter(out), 10);
+    SimulationDisplay display =
+        new SimulationDisplay(new PrintWriter(out), 10, "bytes of text", Objective.LANGUAGE_MODEL);
     display.started(9, 1_000, 20_000, 90);
     assertThat(out.toString()).contains("9 virtual sites with 1,000 to 20,000 bytes");
     display.round(LINE);
@@ -26,7 +28,9 @@ class SimulationDisplayTest {
 
   @Test
   void stepsOfAllRoundsAreCounted() {
-    SimulationDisplay display = new SimulationDisplay(new PrintWriter(new StringWriter()), 2);
+    SimulationDisplay display =
+        new SimulationDisplay(
+            new PrintWriter(new StringWriter()), 2, "bytes of text", Objective.LANGUAGE_MODEL);
     display.started(9, 1_000, 20_000, 90);
     display.taskOver();
     assertThat(display.get().text()).isEqualTo("evaluated at 1 of 9 sites, before the first step");
@@ -37,7 +41,9 @@ class SimulationDisplayTest {
 
   @Test
   void moreStepsThanExpectedAreNoPartOfFewer() {
-    SimulationDisplay display = new SimulationDisplay(new PrintWriter(new StringWriter()), 1);
+    SimulationDisplay display =
+        new SimulationDisplay(
+            new PrintWriter(new StringWriter()), 1, "bytes of text", Objective.LANGUAGE_MODEL);
     display.started(9, 1_000, 20_000, 1);
     display.stepDone();
     display.stepDone();
@@ -46,7 +52,8 @@ class SimulationDisplayTest {
 
   @Test
   void aRoundWithoutMeasurementsShowsHyphens() {
-    RoundLine bare = new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null);
+    RoundLine bare =
+        new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null, null);
     assertThat(SimulationDisplay.row(bare)).matches(" +1  aborted +0/9 +9 +0 +- +- +-");
   }
 }

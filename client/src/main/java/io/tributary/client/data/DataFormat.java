@@ -21,7 +21,7 @@ public enum DataFormat {
   JSON_LINES;
 
   /** The format of what is at a path, unless it is stated: by directory and ending. */
-  static DataFormat at(Path path) {
+  public static DataFormat at(Path path) {
     if (Files.isDirectory(path)) {
       return FOLDERS;
     }

@@ -60,6 +60,11 @@ public record DataLimits(
         maxProblems);
   }
 
+  /** Most rows of a table: its cells may lie on disk, but lists of its rows are held. */
+  long maxTableRows() {
+    return Math.min(1 << 30, heapBytes / 48);
+  }
+
   /** Bytes of texts that fit into this heap. */
   long room() {
     return heapBytes / HEAP_SHARE;

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * Reads what a site's file names as its data, whatever its shape.
  *
  * <pre>
- *   DataFiles ──► PlainTexts | CsvRows | JsonLines ──► TextCollector ──► TextDataset
+ *   DataFiles ──► TextFiles (by Rows, if need be) ──► TextCollector ──► TextDataset
  *                         └──────── DataProblems ────────┘
  * </pre>
  *
@@ -32,23 +32,23 @@ public final class DataReader {
    *     more than {@code limits} allow
    */
   public static DataReading read(DataSource stated, DataLimits limits) {
-    DataSource source = completed(stated);
+    DataSource source = stated.completed();
+    if (source.holdsTable()) {
+      throw new UserErrorException(
+          Kind.USAGE,
+          "data.text is missing: data.format is %s, so name the column with the text (or state data.format: text)"
+              .formatted(source.format()));
+    }
     List<Path> files = DataFiles.at(source.location(), limits);
     DataProblems problems = new DataProblems(limits.maxProblems());
     TextCollector collector = new TextCollector(source, limits, problems);
-    TextFormat format =
-        switch (source.format()) {
-          case TEXT -> new PlainTexts(false);
-          case FOLDERS -> new PlainTexts(true);
-          case CSV -> new CsvRows();
-          case JSON_LINES -> new JsonLines(limits);
-        };
+    TextFiles texts = new TextFiles(collector);
     if (!source.format().hasColumns() && source.encoding() == TextEncoding.UTF_8) {
       expectPlain(files, collector);
     }
     for (Path file : files) {
       try {
-        format.read(file, collector);
+        texts.read(file);
       } catch (BadTextException e) {
         problems.unreadable(file, null, "the file " + e.getMessage());
       } catch (IOException e) {
@@ -72,14 +72,6 @@ public final class DataReader {
         problems.kept(),
         problems.leftOut(),
         !problems.anyUnreadable());
-  }
-
-  private static DataSource completed(DataSource stated) {
-    try {
-      return stated.completed();
-    } catch (IllegalArgumentException e) {
-      throw new UserErrorException(Kind.USAGE, e.getMessage(), e);
-    }
   }
 
   /** All bounds are checked before one file is read. */

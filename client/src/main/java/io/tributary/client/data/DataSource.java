@@ -2,6 +2,12 @@ package io.tributary.client.data;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.Word;
+import io.tributary.common.model.Feature;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
@@ -11,8 +17,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Where a site's texts are and how to read them: {@code data} of its file, which is a path alone or
- * these keys.
+ * Where a site's texts or its table are, and how to read them: {@code data} of its file, which is a
+ * path alone or these keys.
  *
  * <pre>{@code
  * data:
@@ -25,26 +31,70 @@ import java.util.regex.Pattern;
  *
  * @param path a file, or a directory that is read with everything below it
  * @param format null for what {@link DataFormat#at} finds
- * @param text columns (from 1 without a header) or keys, whose texts are joined by newlines
+ * @param text columns (from 1 without a header) or keys, whose texts are joined by newlines;
+ *     without it, a file with columns is a table
  * @param label column or key, or null
  * @param labels a site's own labels to the job's classes; others keep their name; or null
  * @param delimiter one character between columns, or {@code tab}; null for a comma, a tab in .tsv
  * @param header whether the first row names the columns; null for true
  * @param encoding of every file; default UTF-8
+ * @param columns of a table: how the job's columns are written here, by the job's names
+ * @param decimalComma of a table: whether one and a half is written 1,5
  */
 public record DataSource(
     String path,
     DataFormat format,
     @JsonFormat(with = JsonFormat.Feature.ACCEPT_SINGLE_VALUE_AS_ARRAY) List<String> text,
     String label,
-    Map<String, String> labels,
+    @JsonDeserialize(contentUsing = Word.class) Map<String, String> labels,
     String delimiter,
     Boolean header,
-    TextEncoding encoding) {
+    TextEncoding encoding,
+    Map<String, Column> columns,
+    Boolean decimalComma) {
   private static final int MAX_TEXT_COLUMNS = 64;
   private static final int MAX_NAME_CHARS = 256;
   private static final int MAX_LABELS = 10_000;
   private static final Pattern COLUMN_NUMBER = Pattern.compile("[1-9][0-9]{0,3}");
+
+  /**
+   * How one of a job's columns is written at this site: its name alone, or these keys.
+   *
+   * @param name here; default: the job's
+   * @param factor by which a number here is multiplied to have the job's unit
+   * @param offset added after that
+   * @param values this site's words to the job's; others stay as they are
+   * @param gaps what means "not known" here, beside the usual words
+   */
+  public record Column(
+      String name,
+      Double factor,
+      Double offset,
+      @JsonDeserialize(contentUsing = Word.class) Map<String, String> values,
+      @JsonDeserialize(contentUsing = Word.class) List<String> gaps) {
+    /** Fills defaults and checks the numbers. */
+    @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
+    public Column {
+      factor = factor == null ? 1.0 : factor;
+      offset = offset == null ? 0.0 : offset;
+      Checks.positive("data.columns: factor", Math.abs(factor));
+      Checks.range("data.columns: offset", offset, -Feature.MAX_NUMBER, Feature.MAX_NUMBER);
+      values = values == null ? Map.of() : checked(values);
+      gaps = gaps == null ? List.of() : gaps.stream().map(String::valueOf).toList();
+    }
+
+    /** A column that only has another name. */
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    public static Column named(String name) {
+      return new Column(name, null, null, null, null);
+    }
+
+    /** A column of a file without a header, from 1. */
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    public static Column numbered(int number) {
+      return named(Integer.toString(number));
+    }
+  }
 
   /** Checks every value, and together what is known without looking at the path. */
   @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
@@ -74,6 +124,49 @@ public record DataSource(
     if (format != null) {
       requireFit(format, text, label, labels, delimiter, header);
     }
+    if (text != null || (format != null && !format.hasColumns())) {
+      String tables = "tables (data.format csv or json-lines, without data.text)";
+      Checks.absent("data.columns", columns == null ? null : columns.keySet(), tables);
+      Checks.absent("data.decimal-comma", decimalComma, tables);
+    }
+    if (columns != null) {
+      columns.forEach(
+          (name, column) -> Checks.required("data.columns." + name, column, "this site's file"));
+      columns = Collections.unmodifiableMap(new TreeMap<>(columns));
+    }
+  }
+
+  /** Texts, or a table that is written as the job says. */
+  public DataSource(
+      String path,
+      DataFormat format,
+      List<String> text,
+      String label,
+      Map<String, String> labels,
+      String delimiter,
+      Boolean header,
+      TextEncoding encoding) {
+    this(path, format, text, label, labels, delimiter, header, encoding, null, null);
+  }
+
+  /** Whether what is there has columns, none of which is named as a text. */
+  public boolean holdsTable() {
+    return text == null && completed().format().hasColumns();
+  }
+
+  /** How a column of a job is written here; it has a name. */
+  Column column(String jobName, boolean isLabel) {
+    Column stated =
+        columns != null && columns.containsKey(jobName) ? columns.get(jobName) : Column.named(null);
+    String otherwise = isLabel && label != null ? label : jobName;
+    Map<String, String> values = new TreeMap<>(isLabel && labels != null ? labels : Map.of());
+    values.putAll(stated.values());
+    return new Column(
+        stated.name() == null ? otherwise : stated.name(),
+        stated.factor(),
+        stated.offset(),
+        values,
+        stated.gaps());
   }
 
   /** What is at a path, read as its kind is read by default. */
@@ -90,32 +183,20 @@ public record DataSource(
 
   /** The same, its path relative to a directory. */
   public DataSource resolvedAgainst(Path directory) {
-    return new DataSource(
-        directory.resolve(path).normalize().toString(),
-        format,
-        text,
-        label,
-        labels,
-        delimiter,
-        header,
-        encoding);
+    return Kinds.with(this, "path", directory.resolve(path).normalize().toString());
   }
 
   /**
    * The same with its format filled in from what is there.
    *
-   * @throws IllegalArgumentException if the keys do not fit it
+   * @throws UserErrorException if the keys do not fit it
    */
   DataSource completed() {
-    return new DataSource(
-        path,
-        format == null ? DataFormat.at(location()) : format,
-        text,
-        label,
-        labels,
-        delimiter,
-        header,
-        encoding);
+    try {
+      return format == null ? Kinds.with(this, "format", DataFormat.at(location())) : this;
+    } catch (IllegalArgumentException e) {
+      throw new UserErrorException(UserErrorException.Kind.USAGE, e.getMessage(), e);
+    }
   }
 
   /** {@link #path} as one. */
@@ -221,12 +302,7 @@ public record DataSource(
       Map<String, String> labels,
       String delimiter,
       Boolean header) {
-    if (format.hasColumns() && text == null) {
-      throw new IllegalArgumentException(
-          "data.text is missing: data.format is "
-              + format
-              + ", so name the column with the text (or state data.format: text)");
-    }
+
     if (!format.hasColumns()) {
       refuseUnused("text", text, format, "csv and json-lines");
       refuseUnused("label", label, format, "csv and json-lines");
@@ -237,7 +313,7 @@ public record DataSource(
     }
     if (format == DataFormat.TEXT) {
       refuseUnused("labels", labels, format, "folders, csv and json-lines");
-    } else if (format.hasColumns() && labels != null && label == null) {
+    } else if (text != null && labels != null && label == null) {
       throw new IllegalArgumentException(
           "data.labels is stated but data.label is not: name the column with the label");
     }

@@ -88,6 +88,11 @@ public final class DataWatch implements AutoCloseable {
     }
   }
 
+  /** The site's {@code tokenizer.json}, or null. */
+  public Path tokenizer() {
+    return tokenizer;
+  }
+
   /** The data as it was when this was opened. */
   public SiteData first() {
     return first;

@@ -1,28 +1,80 @@
 package io.tributary.client.data;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
- * What a site can train on: its texts as bytes, and as the tokens of the one tokenizer that lies on
- * its own disk, if it has one. Immutable: made when the site starts, so that a broken file is found
- * before a coordinator counts on the site, and made anew when the files have changed.
+ * What a site can train on: a table; or its texts as bytes, and as the tokens of the one tokenizer
+ * that lies on its own disk, if it has one. Immutable: made when the site starts, so that a broken
+ * file is found before a coordinator counts on the site, and made anew when the files have changed.
  */
 public final class SiteData {
+  private static final int MAX_KEPT_JOBS = 2;
   private final TokenizedTexts bytes;
   private final String tokenizer;
   private final TokenizedTexts tokenized;
+
+  private final Table table; // null for texts
+  private final int[] rows; // of the table; null for all
+  private final Map<List<Object>, TableExamples> examples = new HashMap<>(); // guarded by this
 
   private SiteData(TokenizedTexts bytes, String tokenizer, TokenizedTexts tokenized) {
     this.bytes = bytes;
     this.tokenizer = tokenizer;
     this.tokenized = tokenized;
+    this.table = null;
+    this.rows = null;
+  }
+
+  /** Some rows of a table, or with null all. */
+  public SiteData(Table table, int[] rows) {
+    this.bytes = null;
+    this.tokenizer = TextModelConfig.BYTES;
+    this.tokenized = null;
+    this.table = table;
+    this.rows = rows;
+  }
+
+  /** Whether it is a table. */
+  public boolean holdsTable() {
+    return table != null;
+  }
+
+  /**
+   * The table as a job sees it; kept for the job's next tasks.
+   *
+   * @param oneClass whether rows of one class only may serve
+   * @param findings is told what is wrong, when the table is read anew
+   */
+  public synchronized TableExamples examples(
+      JobSpec job, boolean oneClass, Consumer<DataProblem> findings) {
+    List<Object> key =
+        List.of(job.name(), job.data(), job.model(), job.seed(), job.rounds(), oneClass);
+    if (!examples.containsKey(key)) {
+      if (examples.size() == MAX_KEPT_JOBS) {
+        examples.clear();
+      }
+      examples.put(
+          key,
+          new TableExamples(
+              table,
+              rows == null ? IntStream.range(0, table.rows()) : IntStream.of(rows),
+              job,
+              oneClass));
+      examples.get(key).reading().problems().forEach(findings);
+    }
+    return examples.get(key);
   }
 
   /**
@@ -36,7 +88,9 @@ public final class SiteData {
   }
 
   static SiteData read(DataSource data, Path tokenizer, DataLimits limits) {
-    return of(DataReader.read(data, limits).sound(), tokenizer, limits);
+    return data.holdsTable()
+        ? new SiteData(Table.read(data, limits), null)
+        : of(DataReader.read(data, limits).sound(), tokenizer, limits);
   }
 
   /**
@@ -80,7 +134,7 @@ public final class SiteData {
   /** The texts by the tokenizer of a job, if this site has it. */
   public Optional<TokenizedTexts> by(String wanted) {
     if (wanted.equals(TextModelConfig.BYTES)) {
-      return Optional.of(bytes);
+      return Optional.ofNullable(bytes);
     }
     return wanted.equals(tokenizer) ? Optional.ofNullable(tokenized) : Optional.empty();
   }

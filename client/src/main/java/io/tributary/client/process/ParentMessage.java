@@ -79,7 +79,7 @@ record ParentMessage(String key, Object value) {
   }
 
   static ParentMessage plan(JobSpec job) {
-    Layout layout = job.model().config().layout();
+    Layout layout = job.modelConfig().layout();
     List<Tensor> tensors =
         layout.tensors().stream()
             .map(t -> new Tensor(t.name(), t.shape(), t.offset(), t.trainable()))

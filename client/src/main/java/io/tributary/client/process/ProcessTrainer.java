@@ -108,7 +108,7 @@ public final class ProcessTrainer implements LocalTrainer {
         control,
         () -> {
           LocalPlan expected = prepared(task.job(), task.weights(), control);
-          int count = task.job().model().config().layout().trainableCount();
+          int count = task.job().modelConfig().layout().trainableCount();
           update.spoil(count);
           ChildMessage.Trained trained =
               ask(

@@ -46,6 +46,9 @@ public record DataForJob(
       // What a network of strangers makes of the data, only its trainer can say.
       return unplanned(job, null, List.of(), Map.of(), null);
     }
+    if (job.data().features() != null) {
+      return unplanned(job, 0, List.of(), Map.of(), TaskExamples.NO_TABLE);
+    }
     TextModelConfig model = job.model().textConfig();
     TokenizedTexts texts = data.by(model.tokenizer()).orElse(null);
     List<String> missing = List.of();

@@ -1,10 +1,18 @@
 package io.tributary.client.train;
 
+import io.tributary.common.job.AnswerSums;
+
 /**
  * An evaluation of a model on held-out text.
  *
  * @param lossTotal sum of the losses of all held-out examples: of a language model, the negative
  *     log-likelihoods of its predictions
  * @param exampleCount how many they are
+ * @param answers from which accuracy and its likes follow
  */
-public record LocalEvaluation(double lossTotal, long exampleCount) {}
+public record LocalEvaluation(double lossTotal, long exampleCount, AnswerSums answers) {
+  /** An evaluation by the loss alone. */
+  public LocalEvaluation(double lossTotal, long exampleCount) {
+    this(lossTotal, exampleCount, AnswerSums.NONE);
+  }
+}

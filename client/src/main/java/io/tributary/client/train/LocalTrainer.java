@@ -1,6 +1,11 @@
 package io.tributary.client.train;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.wire.SiteCheck;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
  * What a site does with its data: the one place where a model meets private text, and the service
@@ -40,6 +45,27 @@ public interface LocalTrainer extends AutoCloseable {
    * @throws TaskCancelledException soon after {@code control} says that the task is cancelled
    */
   LocalEvaluation evaluate(EvaluationTask task, TaskControl control);
+
+  /**
+   * Says whether this site's data could serve a job. A task of another job may run meanwhile.
+   *
+   * @param policy is given the plan, and may refuse it
+   * @throws TaskRefusedException if there is no more to say than the reason
+   */
+  default SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+    LocalPlan plan = plan(job);
+    policy.accept(plan);
+    return new SiteCheck(plan.exampleCount(), null);
+  }
+
+  /**
+   * Adds to the directory of a job's finished model what only this site has, such as a tokenizer.
+   *
+   * @return the model as it is at this site
+   */
+  default ModelConfig equip(JobSpec job, Path directory) throws IOException {
+    return job.modelConfig();
+  }
 
   /** Frees the engine. Called once, on any thread, when no task runs. */
   @Override

@@ -3,14 +3,25 @@ package io.tributary.client.train;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.TableExamples;
 import io.tributary.common.job.JobSpec;
-import io.tributary.training.ConfusionMatrix;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.UnitedExamples;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -18,11 +29,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The default trainer: any model of the family for any objective, over the site's own data.
+ * The default trainer: any model of texts or of tables for any objective, over the site's own data.
  *
  * <p>The split into what is trained on and what is held out depends on (data, model, {@code data}
  * rules, job seed) alone, so that it is the same in every round and after every restart, and for
@@ -32,8 +45,8 @@ import org.slf4j.LoggerFactory;
  * data that it was planned with. New data that cannot serve a job which the old can leaves the old
  * in use.
  *
- * <p>ND4J is loaded by the first task. {@link #plan} may run on another thread than the tasks. A
- * task's weights stay as they are, so that tasks of many sites may share them.
+ * <p>ND4J is loaded by the first task on texts. {@link #plan} may run on another thread than the
+ * tasks. A task's weights stay as they are, so that tasks of many sites may share them.
  */
 public final class ModelTrainer implements LocalTrainer {
   private static final Logger LOG = LoggerFactory.getLogger(ModelTrainer.class);
@@ -47,6 +60,8 @@ public final class ModelTrainer implements LocalTrainer {
   private final boolean ownsEngine;
   private final DataWatch watch; // null: the data is what it is
   private volatile List<SiteData> data; // several sites' only where a federation is compared
+
+  private boolean oneClass = true;
 
   // Guarded by this: changed data that is not yet in use, and jobs that it cannot serve.
   private List<SiteData> candidate;
@@ -89,15 +104,60 @@ public final class ModelTrainer implements LocalTrainer {
     return new ModelTrainer(engine, ownsEngine, watch, List.of(watch.first()));
   }
 
+  /**
+   * Says, before the first task, whether a table of one class only may serve; by default it may.
+   */
+  public ModelTrainer acceptingOneClass(boolean accepted) {
+    oneClass = accepted;
+    return this;
+  }
+
+  private void lookForChanges() {
+    Optional<SiteData> changed = watch == null ? Optional.empty() : watch.changed(DATA_WAIT_MILLIS);
+    if (changed.isPresent()) {
+      candidate = List.of(changed.get());
+      refusedFor.clear();
+    }
+  }
+
+  /** Of the newest data; a task at hand keeps the data that it was planned with. */
+  @Override
+  public synchronized SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+    lookForChanges();
+    List<SiteData> newest = candidate == null ? data : candidate;
+    SiteCheck table =
+        job.data().features() == null
+            ? null
+            : TaskExamples.rows(job, newest.get(0), oneClass).check();
+    if (table != null && table.refusal() != null) {
+      return table;
+    }
+    LocalPlan plan = plan(job, newest);
+    policy.accept(plan);
+    return table == null ? new SiteCheck(plan.exampleCount(), null) : table;
+  }
+
+  @Override
+  public ModelConfig equip(JobSpec job, Path directory) throws IOException {
+    ModelConfig model = job.modelConfig();
+    if (model instanceof TableConfig table
+        && table.features().stream().anyMatch(feature -> feature.scale() != null)) {
+      return serving(job, data.get(0)).config();
+    }
+    if (model instanceof TextModelConfig text
+        && watch != null
+        && watch.tokenizer() != null
+        && text.tokenizer().equals(data.get(0).tokenizer())) {
+      DurableFiles.write(
+          directory.resolve(ModelDirectory.TOKENIZER_FILE),
+          out -> Files.copy(watch.tokenizer(), out));
+    }
+    return model;
+  }
+
   @Override
   public synchronized LocalPlan plan(JobSpec job) {
-    if (watch != null) {
-      Optional<SiteData> changed = watch.changed(DATA_WAIT_MILLIS);
-      if (changed.isPresent()) {
-        candidate = List.of(changed.get());
-        refusedFor.clear();
-      }
-    }
+    lookForChanges();
     if (candidate == null || refusedFor.contains(job)) {
       return plan(job, data);
     }
@@ -137,19 +197,28 @@ public final class ModelTrainer implements LocalTrainer {
    * @throws TaskRefusedException if the data cannot serve the job
    */
   public static LocalPlan plan(JobSpec job, SiteData data) {
-    return plan(job, List.of(data));
+    return new ModelTrainer(null, data).plan(job);
   }
 
-  private static LocalPlan plan(JobSpec job, List<SiteData> data) {
-    ExampleSource examples = examples(job, data);
-    int count = examples.trainingCount();
-    long predicted = examples.heldOutTargets();
+  private LocalPlan plan(JobSpec job, List<SiteData> data) {
+    int count;
+    long predicted;
+    if (job.data().features() != null) {
+      count =
+          Math.max(
+              1, rows(job, data, TableExamples::training).count()); // none, if all are evaluated
+      predicted = rows(job, data, TableExamples::heldOut).count();
+    } else {
+      ExampleSource examples = examples(job, data);
+      count = examples.trainingCount();
+      predicted = examples.heldOutTargets();
+    }
     if (count < 1 || predicted < 1) {
       throw new TaskRefusedException(
           "this site's text is too short to train on one part and evaluate on another");
     }
     try {
-      int steps = TrainingEngine.stepCount(examples, job.local());
+      int steps = TrainingEngine.stepCount(count, job.local());
       return new LocalPlan(count, steps, predicted);
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
@@ -164,35 +233,61 @@ public final class ModelTrainer implements LocalTrainer {
         : new UnitedExamples(data.stream().map(each -> TaskExamples.of(job, each)).toList());
   }
 
+  private TableExamples serving(JobSpec job, SiteData site) {
+    TableExamples examples = TaskExamples.rows(job, site, oneClass);
+    String refusal = examples.check().refusal();
+    if (refusal != null) {
+      throw new TaskRefusedException(refusal);
+    }
+    return examples;
+  }
+
+  private ScaledRows rows(
+      JobSpec job, List<SiteData> sites, Function<TableExamples, ScaledRows> part) {
+    return sites.stream()
+        .map(site -> part.apply(serving(job, site)))
+        .reduce(ScaledRows::plus)
+        .orElseThrow();
+  }
+
   @Override
   public LocalUpdate train(TrainingTask task, TaskControl control) {
     JobSpec job = task.job();
-    ExampleSource examples = examples(job, data);
-    TrainingEngine model = engine.use(job.model().textConfig());
     Map<String, Double> metrics = new LinkedHashMap<>();
     if (job.trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
-      // How the round's model does here, before this site trains it further.
-      Evaluation before =
-          model.evaluate(
-              task.weights(),
-              examples,
-              done -> control.progress(0, 0), // the task counts training steps
-              control::checkNotCancelled);
-      metrics.put(JobSpec.HELD_OUT_ACCURACY, before.accuracy());
+      // How the round's model does here, before this site trains it further. The task counts steps.
+      metrics.put(
+          JobSpec.HELD_OUT_ACCURACY, evaluated(job, task.weights(), control, false).accuracy());
     }
+    TrainingProgress progress = (step, steps, loss) -> control.progress(step, steps);
     try {
-      TrainingResult result =
-          model.train(
-              task.weights(),
-              examples,
-              job.local(),
-              task.learningRate(),
-              task.batchSeed(),
-              (step, steps, loss) -> control.progress(step, steps),
-              control::checkNotCancelled);
+      TrainingResult result;
+      if (job.modelConfig() instanceof TableConfig table) {
+        result =
+            new TableEngine(table, task.weights())
+                .train(
+                    rows(job, data, TableExamples::training),
+                    job.local(),
+                    task.learningRate(),
+                    task.batchSeed(),
+                    progress);
+      } else {
+        ExampleSource examples = examples(job, data);
+        result =
+            engine
+                .use(job.model().textConfig())
+                .train(
+                    task.weights(),
+                    examples,
+                    job.local(),
+                    task.learningRate(),
+                    task.batchSeed(),
+                    progress,
+                    control::checkNotCancelled);
+      }
       metrics.put(JobSpec.TRAINING_METRICS.get(0), result.meanLoss());
       return new LocalUpdate(
-          job.model().config().layout().trainableDelta(task.weights(), result.parameters()),
+          job.modelConfig().layout().trainableDelta(task.weights(), result.parameters()),
           result.examples(),
           metrics);
     } catch (TrainingDivergedException e) {
@@ -202,27 +297,26 @@ public final class ModelTrainer implements LocalTrainer {
 
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
-    JobSpec job = task.job();
-    ExampleSource examples = examples(job, data);
-    long total = examples.heldOutTargets();
-    Evaluation evaluation =
-        engine
-            .use(job.model().textConfig())
-            .evaluate(
-                task.weights(),
-                examples,
-                done -> control.progress(done, total),
-                control::checkNotCancelled);
-    return new LocalEvaluation(evaluation.totalLoss(), evaluation.targetCount());
+    Evaluation evaluation = evaluated(task.job(), task.weights(), control, true);
+    return new LocalEvaluation(
+        evaluation.totalLoss(), evaluation.targetCount(), evaluation.answers());
   }
 
-  /**
-   * What a classifier takes for what on the held-out texts.
-   *
-   * @param weights flat vector of the job's model, unchanged
-   */
-  public ConfusionMatrix confusions(JobSpec job, float[] weights) {
-    return engine.use(job.model().textConfig()).confusions(weights, examples(job, data));
+  private Evaluation evaluated(JobSpec job, float[] weights, TaskControl control, boolean counts) {
+    if (job.modelConfig() instanceof TableConfig table) {
+      ScaledRows rows = rows(job, data, TableExamples::heldOut);
+      return new TableEngine(table, weights)
+          .evaluate(rows, done -> control.progress(done, rows.count()));
+    }
+    ExampleSource examples = examples(job, data);
+    long total = counts ? examples.heldOutTargets() : 0;
+    return engine
+        .use(job.model().textConfig())
+        .evaluate(
+            weights,
+            examples,
+            done -> control.progress(counts ? done : 0, total),
+            control::checkNotCancelled);
   }
 
   @Override

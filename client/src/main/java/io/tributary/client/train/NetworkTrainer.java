@@ -67,7 +67,7 @@ public final class NetworkTrainer implements LocalTrainer {
 
   @Override
   public LocalPlan plan(JobSpec job) {
-    if (!(job.model().config() instanceof ExternalConfig external)
+    if (!(job.modelConfig() instanceof ExternalConfig external)
         || !external.program().equals(file.digest())) {
       throw new TaskRefusedException(
           "this trainer computes the program " + file.digest() + " and no other model");
@@ -88,7 +88,7 @@ public final class NetworkTrainer implements LocalTrainer {
   @Override
   public LocalUpdate train(TrainingTask task, TaskControl control) {
     JobSpec job = task.job();
-    Layout layout = job.model().config().layout();
+    Layout layout = job.modelConfig().layout();
     return with(
         job,
         (examples, split) -> {
@@ -119,7 +119,7 @@ public final class NetworkTrainer implements LocalTrainer {
           ComputeThreads.use(threads);
           long total = split.heldOut().length;
           double sum =
-              new NetworkTask(program, task.job().model().config().layout(), examples)
+              new NetworkTask(program, task.job().modelConfig().layout(), examples)
                   .evaluate(
                       task.weights(),
                       split,

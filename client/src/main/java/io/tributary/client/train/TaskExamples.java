@@ -1,6 +1,7 @@
 package io.tributary.client.train;
 
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.DataRules;
@@ -28,6 +29,10 @@ final class TaskExamples {
 
   private static final int NAMED_LABELS = 20;
 
+  static final String NO_TABLE =
+      "the job reads a table but this site's data is texts: its file must name a CSV or JSON Lines"
+          + " file as data, without data.text (for a directory of them, state data.format)";
+
   private TaskExamples() {}
 
   /**
@@ -41,6 +46,11 @@ final class TaskExamples {
           "the job's model is an external network but this site has a trainer for models of the"
               + " family only: the site must name a trainer for model.external.program in its own"
               + " file");
+    }
+    if (data.holdsTable()) {
+      throw new TaskRefusedException(
+          "the job reads texts but this site's data is a table: data.text is missing in the site's"
+              + " file, which names the column with the text");
     }
     TextModelConfig model = job.model().textConfig();
     TokenizedTexts texts = tokenized(model, data);
@@ -61,11 +71,26 @@ final class TaskExamples {
             new InfillingExamples(
                 tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
         case CLASSIFICATION -> labelled(job, model, texts);
-        case CUSTOM -> throw new IllegalStateException("refused above");
+        case CUSTOM, REGRESSION -> throw new IllegalStateException("refused above");
       };
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }
+  }
+
+  /**
+   * The rows of a table; what is wrong with them goes to the site's log, once.
+   *
+   * @throws TaskRefusedException if the data is no table
+   */
+  static TableExamples rows(JobSpec job, SiteData data, boolean oneClass) {
+    if (!data.holdsTable()) {
+      throw new TaskRefusedException(NO_TABLE);
+    }
+    return data.examples(
+        job,
+        oneClass,
+        problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
   }
 
   private static TokenizedTexts tokenized(TextModelConfig model, SiteData data) {

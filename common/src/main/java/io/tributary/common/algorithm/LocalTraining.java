@@ -1,6 +1,9 @@
 package io.tributary.common.algorithm;
 
 import io.tributary.common.config.Checks;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * How a site trains within one round. Optimizer state starts at zero in every task.
@@ -19,6 +22,7 @@ import io.tributary.common.config.Checks;
  * @param siteSteps how many steps a site may choose instead; default: none but the job's. A number
  *     in {@code steps} must be one that a site could choose; epochs are not compared, because how
  *     many steps they are depends on a site's data
+ * @param classWeights by which the training loss of a class's rows is multiplied; default 1
  */
 public record LocalTraining(
     Optimizer optimizer,
@@ -31,9 +35,38 @@ public record LocalTraining(
     Integer epochs,
     Integer steps,
     Double proximalMu,
-    SiteSteps siteSteps) {
+    SiteSteps siteSteps,
+    Map<String, Double> classWeights) {
   /** Most optimizer steps of one round. */
   public static final int MAX_STEPS = 100_000_000;
+
+  /** Every class weighs the same. */
+  public LocalTraining(
+      Optimizer optimizer,
+      Double learningRate,
+      Double finalLearningRate,
+      Schedule learningRateSchedule,
+      Double weightDecay,
+      Double gradientClippingNorm,
+      Integer batchSize,
+      Integer epochs,
+      Integer steps,
+      Double proximalMu,
+      SiteSteps siteSteps) {
+    this(
+        optimizer,
+        learningRate,
+        finalLearningRate,
+        learningRateSchedule,
+        weightDecay,
+        gradientClippingNorm,
+        batchSize,
+        epochs,
+        steps,
+        proximalMu,
+        siteSteps,
+        null);
+  }
 
   /** Without a proximal term, the same number of steps at every site. */
   public LocalTraining(
@@ -131,6 +164,14 @@ public record LocalTraining(
     }
     proximalMu = proximalMu == null ? 0.0 : proximalMu;
     Checks.range("local.proximal-mu", proximalMu, 0, 1_000);
+    if (classWeights != null) {
+      classWeights = Collections.unmodifiableMap(new TreeMap<>(classWeights));
+      classWeights.forEach(
+          (name, weight) -> {
+            Checks.required("local.class-weights." + name, weight);
+            Checks.range("local.class-weights." + name, weight, 0.001, 1_000);
+          });
+    }
   }
 
   private static void requireChoosable(int steps, SiteSteps range) {
@@ -170,7 +211,8 @@ public record LocalTraining(
         epochs,
         steps,
         mu,
-        range);
+        range,
+        classWeights);
   }
 
   /** The learning rate of {@code round} (from 1) of {@code rounds}. */

@@ -178,6 +178,12 @@ public final class ConfigReader {
         refuseUnknownKeys(mapper, node.get(i), type.getContentType(), item, faults);
       }
     }
+    if (node != null && type.isMapLikeType()) {
+      for (Map.Entry<String, JsonNode> entry : node.properties()) {
+        refuseUnknownKeys(
+            mapper, entry.getValue(), type.getContentType(), parent + "." + entry.getKey(), faults);
+      }
+    }
     if (node == null || !node.isObject() || !type.isRecordType()) {
       return; // a value of the wrong kind is reported with its key and place by the reading itself
     }

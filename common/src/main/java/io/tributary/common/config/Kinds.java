@@ -144,6 +144,17 @@ public final class Kinds {
     return type.cast(create(kind, offered));
   }
 
+  /** A copy of a record with another value for one key, checked as every new one is. */
+  @SuppressWarnings("unchecked") // the class of a T makes a T
+  public static <T extends Record> T with(T thing, String key, Object value) {
+    if (!components(thing.getClass()).containsKey(key)) {
+      throw new IllegalStateException(thing.getClass() + " has no key " + key);
+    }
+    Map<String, Object> parts = parameters(thing);
+    parts.put(key, value);
+    return (T) create(thing.getClass(), parts);
+  }
+
   private static Object value(RecordComponent component, Object thing) {
     try {
       return component.getAccessor().invoke(thing);

@@ -1,6 +1,11 @@
 package io.tributary.common.job;
 
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.Word;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.Label;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TextModelConfig;
 import java.util.HashSet;
@@ -16,14 +21,25 @@ import java.util.regex.Pattern;
  * @param maskedShare share of the tokens that is hidden: masked-language-model and infilling alone;
  *     default 0.15
  * @param classes classification: the labels in the order of the model's answers, which all sites
- *     agree on; each maps its own labels to them. Custom objectives: for the trainers to read
+ *     agree on; each maps its own labels to them. Custom objectives: for the trainers to read.
+ *     Short for {@code label.classes}
+ * @param features the columns that a model of tables reads
+ * @param label what the model answers
  */
-public record DataRules(Double heldOutShare, Double maskedShare, List<String> classes) {
+public record DataRules(
+    Double heldOutShare,
+    Double maskedShare,
+    @JsonDeserialize(contentUsing = Word.class) List<String> classes,
+    List<Feature> features,
+    Label label) {
   /** A tenth is held out. */
   public static final DataRules DEFAULT = new DataRules(null, null, null);
 
   /** Infilling leaves room for sentinels and an end only in windows of this many tokens. */
   private static final int MIN_INFILLING_CONTEXT = 8;
+
+  /** Of a job that trains; one that only evaluates may use all rows of a table. */
+  static final double MAX_HELD_OUT_SHARE = 0.5;
 
   private static final double DEFAULT_MASKED_SHARE = 0.15;
 
@@ -33,7 +49,27 @@ public record DataRules(Double heldOutShare, Double maskedShare, List<String> cl
   /** Fills the default and checks each value by itself. */
   public DataRules {
     heldOutShare = heldOutShare == null ? 0.1 : heldOutShare;
-    Checks.range("data.held-out-share", heldOutShare, 0.01, 0.5);
+    Checks.range(
+        "data.held-out-share", heldOutShare, 0.01, features == null ? MAX_HELD_OUT_SHARE : 1);
+    if (label != null) { // each kind of job has its classes in one place, however they were written
+      if (label.classes() != null) {
+        Checks.absent("data.classes", classes, "jobs without data.label.classes");
+        classes = label.classes();
+      }
+      if (features != null) {
+        label = Kinds.with(label, "classes", classes);
+        classes = null;
+      } else {
+        Checks.absent(
+            "the scaling of data.label",
+            label.range() != null
+                ? label.range()
+                : label.mean() != null ? label.mean() : label.deviation(),
+            "jobs with data.features");
+        label = label.name() == null ? null : Kinds.with(label, "classes", null);
+      }
+    }
+    features = features == null ? null : features.stream().toList();
     if (maskedShare != null) {
       Checks.range("data.masked-share", maskedShare, 0.01, 0.5);
     }
@@ -43,9 +79,14 @@ public record DataRules(Double heldOutShare, Double maskedShare, List<String> cl
     }
   }
 
-  /** This share is held out, the rest is as the objective has it. */
-  public static DataRules holdingOut(double share) {
-    return new DataRules(share, null, null);
+  /** Rules for texts. */
+  public DataRules(Double heldOutShare, Double maskedShare, List<String> classes) {
+    this(heldOutShare, maskedShare, classes, null, null);
+  }
+
+  /** The classes of a table or of texts; null if the model answers with none. */
+  public List<String> classNames() {
+    return features == null || label == null ? classes : label.classes();
   }
 
   /** For classification into these. */

@@ -11,11 +11,15 @@ import io.tributary.common.algorithm.UpdatePipeline;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
@@ -27,7 +31,7 @@ import java.util.regex.Pattern;
  *
  * @param name the run's name; also the run id on the wire
  * @param seed of initial weights, selection, held-out splits and batches
- * @param rounds how many rounds to commit
+ * @param rounds how many rounds to commit; 0 only evaluates the model that the job starts from
  * @param objective what is learned; default: the one objective that the model's stack and head can
  *     learn
  * @param model what is trained
@@ -37,6 +41,9 @@ import java.util.regex.Pattern;
  * @param update bounds on what a site may send, and its form
  * @param aggregation how the updates of a round become one
  * @param server what the coordinator does with the aggregate
+ * @param keep which round's model is the finished one; default: the last
+ * @param stopAfter rounds without a better held-out loss after which the job ends; default: all
+ *     rounds are played
  */
 public record JobSpec(
     String name,
@@ -49,7 +56,9 @@ public record JobSpec(
     RoundRules round,
     UpdateRules update,
     AggregationRules aggregation,
-    ServerRules server) {
+    ServerRules server,
+    Keep keep,
+    Integer stopAfter) {
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
@@ -70,6 +79,47 @@ public record JobSpec(
 
   private static final List<String> CLASSIFICATION_METRICS =
       List.of(TRAINING_METRICS.get(0), HELD_OUT_ACCURACY);
+
+  /** Which round's model is the finished one. */
+  public enum Keep {
+    LAST,
+    /** That with the lowest held-out loss. */
+    BEST;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** All rounds are played, and the last one counts. */
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Objective objective,
+      ModelSpec model,
+      DataRules data,
+      LocalTraining local,
+      RoundRules round,
+      UpdateRules update,
+      AggregationRules aggregation,
+      ServerRules server) {
+    this(
+        name,
+        seed,
+        rounds,
+        objective,
+        model,
+        data,
+        local,
+        round,
+        update,
+        aggregation,
+        server,
+        null,
+        null);
+  }
 
   /** Plain federated averaging. */
   public JobSpec(
@@ -96,12 +146,28 @@ public record JobSpec(
     }
     seed = seed == null ? 0L : seed;
     Checks.required("rounds", rounds);
-    Checks.range("rounds", rounds, 1, MAX_ROUNDS);
+    Checks.range("rounds", rounds, 0, MAX_ROUNDS);
     Checks.required("model", model);
-    ModelConfig config = model.config();
+    data = data == null ? DataRules.DEFAULT : data;
+    model = model.answering(data.classes());
+    ModelConfig config = model.config(data);
     objective = Objective.of(objective, config);
-    data = (data == null ? DataRules.DEFAULT : data).completed(objective, config);
+    data = data.completed(objective, config);
+    if (rounds > 0) {
+      Checks.range("data.held-out-share", data.heldOutShare(), 0.01, DataRules.MAX_HELD_OUT_SHARE);
+    } else if (model.initialWeights() == null) {
+      throw new IllegalArgumentException(
+          "rounds is 0 but must be 1 to "
+              + MAX_ROUNDS
+              + ", unless model.initial-weights names a model to evaluate");
+    } else if (local == null) {
+      local = LocalTraining.ofSteps(1, 1, 1); // never used
+    }
+    if (stopAfter != null) {
+      Checks.range("stop-after", stopAfter, 1, MAX_ROUNDS);
+    }
     Checks.required("local", local);
+    requireClasses(local.classWeights(), data);
     Checks.required("round", round);
     update = update == null ? UpdateRules.DEFAULT : update;
     aggregation = aggregation == null ? AggregationRules.DEFAULT : aggregation;
@@ -111,9 +177,29 @@ public record JobSpec(
     server.requireMaxAbs(update.maxAbs());
     if (config instanceof TextModelConfig text) {
       requireActivations(text, local.batchSize());
+    } else if (config instanceof TableConfig table) {
+      long widest =
+          table.layout().tensors().stream()
+              .flatMap(tensor -> tensor.shape().stream())
+              .reduce(1, Math::max);
+      Checks.range(
+          "local.batch-size for a network of this size",
+          local.batchSize(),
+          1,
+          MAX_ACTIVATION_VALUES / widest / (table.network().size() + 1));
     }
     // Overflow and lost precision are found before anything starts, not in round 90.
     FixedPoint.forBounds(round.selectedSites(), update.maxWeight(), update.maxAbs());
+  }
+
+  private static void requireClasses(Map<String, Double> weights, DataRules data) {
+    if (data.features() == null || data.classNames() == null) {
+      Checks.absent("local.class-weights", weights, "tables with classes");
+    } else if (weights != null && !data.classNames().containsAll(weights.keySet())) {
+      throw new IllegalArgumentException(
+          "local.class-weights names %s but the classes are %s"
+              .formatted(weights.keySet(), data.classNames()));
+    }
   }
 
   /** What a site must hold for one step; indices of these arrays are ints everywhere. */
@@ -180,31 +266,34 @@ public record JobSpec(
         otherRules,
         update,
         aggregation,
-        server);
+        server,
+        keep,
+        stopAfter);
   }
 
   /** The same job with other local training. */
   public JobSpec withLocal(LocalTraining other) {
-    return new JobSpec(
-        name, seed, rounds, objective, model, data, other, round, update, aggregation, server);
+    return Kinds.with(this, "local", other);
   }
 
   /** The same job with other bounds, or another form, of updates. */
   public JobSpec withUpdate(UpdateRules other) {
-    return new JobSpec(
-        name, seed, rounds, objective, model, data, local, round, other, aggregation, server);
+    return Kinds.with(this, "update", other);
   }
 
   /** The same job with another rule of aggregation. */
   public JobSpec withAggregation(AggregationRules other) {
-    return new JobSpec(
-        name, seed, rounds, objective, model, data, local, round, update, other, server);
+    return Kinds.with(this, "aggregation", other);
   }
 
   /** The same job with another server optimizer. */
   public JobSpec withServer(ServerRules other) {
-    return new JobSpec(
-        name, seed, rounds, objective, model, data, local, round, update, aggregation, other);
+    return Kinds.with(this, "server", other);
+  }
+
+  /** The model, all sizes, parts and columns resolved. */
+  public ModelConfig modelConfig() {
+    return model.config(data);
   }
 
   /** The rule of all rounds; the cohort says whether sites bound each other. */
@@ -214,7 +303,7 @@ public record JobSpec(
 
   /** Length of an update. */
   public long updateBytes() {
-    return update.encoding().byteCount(model.config().layout().trainableCount());
+    return update.encoding().byteCount(modelConfig().layout().trainableCount());
   }
 
   /** The format in which this job's updates are added. */
@@ -224,7 +313,9 @@ public record JobSpec(
 
   /** The metrics that a site may send with its update: declared, explained and sent from here. */
   public List<String> trainingMetrics() {
-    return objective == Objective.CLASSIFICATION ? CLASSIFICATION_METRICS : TRAINING_METRICS;
+    return objective == Objective.CLASSIFICATION && data.features() == null
+        ? CLASSIFICATION_METRICS
+        : TRAINING_METRICS;
   }
 
   /** Everything that happens to an update of this job before it leaves a site. */

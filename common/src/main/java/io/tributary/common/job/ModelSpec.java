@@ -12,10 +12,12 @@ import io.tributary.common.model.NormRules;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.RecurrentConfig;
 import io.tributary.common.model.Stack;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -33,6 +35,7 @@ import java.util.Set;
  *     family
  * @param initialWeights digest of a model in the coordinator's home that training starts from, 64
  *     hexadecimal digits; absent: from the seed
+ * @param network the hidden layers of a model of tables, instead of a preset
  */
 public record ModelSpec(
     String preset,
@@ -53,7 +56,8 @@ public record ModelSpec(
     String tokenizer,
     Recurrent recurrent,
     ExternalConfig external,
-    String initialWeights) {
+    String initialWeights,
+    List<TableConfig.Layer> network) {
   private static final int BYTE_VALUES = 256;
   private static final Map<String, Integer> DEFAULT_SIZES =
       Map.of("vocabulary-size", BYTE_VALUES, "embedding-width", 8);
@@ -101,12 +105,8 @@ public record ModelSpec(
         null,
         null,
         null,
+        null,
         null);
-  }
-
-  /** The preset of that name, as it is. */
-  public static ModelSpec ofPreset(String preset) {
-    return new ModelSpec(preset, null, null, null, null, null, null);
   }
 
   /** Exactly this transformer. */
@@ -135,6 +135,10 @@ public record ModelSpec(
   public ModelConfig config() {
     Map<String, Object> stated = Kinds.parameters(this);
     stated.keySet().removeAll(Set.of("external", "initial-weights"));
+    if (readsTables()) {
+      throw new IllegalArgumentException(
+          "the model reads tables: the job must state data.features and data.label");
+    }
     if (external != null) {
       requireOnly(
           Set.of(),
@@ -161,6 +165,62 @@ public record ModelSpec(
       stated.putAll(Kinds.parameters(recurrent));
     }
     return resolved(RecurrentConfig.class, base, stated);
+  }
+
+  /** The model of a job with this data, whose columns are part of a model of tables. */
+  ModelConfig config(DataRules data) {
+    if (!readsTables()) {
+      Checks.absent(
+          "data.features",
+          data.features() == null ? null : "stated",
+          "model.network and the presets " + String.join(", ", TableConfig.PRESETS));
+      return config();
+    }
+    boolean mlp = network == null && preset.equals("mlp");
+    requireOnly(
+        mlp
+            ? Set.of("initial-weights", "preset", "width", "layers")
+            : Set.of("initial-weights", network == null ? "preset" : "network"),
+        Kinds.parameters(this),
+        "this model of tables has none: leave it out");
+    List<TableConfig.Layer> hidden =
+        mlp ? TableConfig.mlp(layers == null ? 2 : layers, width == null ? 64 : width) : network;
+    TableConfig table =
+        new TableConfig(data.features(), data.label(), hidden == null ? List.of() : hidden);
+    String fitting = data.classNames() == null ? "linear-regression" : "logistic-regression";
+    if (hidden == null && !preset.equals(fitting)) {
+      throw new IllegalArgumentException(
+          "model.preset is %s but data.label has %s: take %s"
+              .formatted(preset, data.classNames() == null ? "no classes" : "classes", fitting));
+    }
+    return table;
+  }
+
+  private boolean mayClassify() {
+    TextModelConfig base = preset == null ? null : ModelPresets.config(preset);
+    return external == null
+        && recurrent == null
+        && !(base instanceof RecurrentConfig)
+        && (stack != null || base == null ? stack : base.stack()) != Stack.ENCODER_DECODER;
+  }
+
+  private boolean readsTables() {
+    return network != null || (preset != null && TableConfig.PRESETS.contains(preset));
+  }
+
+  /** A transformer with the head that follows from the classes, unless it states another. */
+  ModelSpec answering(List<String> classes) {
+    if (classes == null || readsTables()) {
+      return this;
+    }
+    boolean follows =
+        head == null ? mayClassify() : !head.languageModel() && head.classes() == null;
+    return follows
+        ? Kinds.with(
+            this,
+            "head",
+            HeadRules.classification(classes.size(), head == null ? null : head.pooling()))
+        : this;
   }
 
   private static void requireOnly(Set<String> known, Map<String, Object> stated, String why) {

@@ -2,6 +2,7 @@ package io.tributary.common.job;
 
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import java.util.Locale;
 
@@ -11,8 +12,10 @@ public enum Objective {
   LANGUAGE_MODEL,
   /** Predict tokens that were hidden (Devlin et al., BERT, 2019, section 3.1). */
   MASKED_LANGUAGE_MODEL,
-  /** Tell which class a text belongs to. */
+  /** Tell which class a text or a row belongs to. */
   CLASSIFICATION,
+  /** Tell a number from a row. */
+  REGRESSION,
   /** Write the spans that were cut from a text (span corruption: Raffel et al., T5, 2020). */
   INFILLING,
   /** Whatever an external network learns: its sites' trainers know. */
@@ -20,6 +23,9 @@ public enum Objective {
 
   /** The one objective that a model's stack and head can learn. */
   public static Objective of(ModelConfig any) {
+    if (any instanceof TableConfig table) {
+      return table.label().classes() == null ? REGRESSION : CLASSIFICATION;
+    }
     if (!(any instanceof TextModelConfig model)) {
       return CUSTOM;
     }
@@ -58,7 +64,7 @@ public enum Objective {
   private static String described(ModelConfig model) {
     return model instanceof TextModelConfig text
         ? "a model with stack " + text.stack() + " and head " + text.head().kind()
-        : "an external network";
+        : model instanceof TableConfig ? "a model with this data.label" : "an external network";
   }
 
   @Override

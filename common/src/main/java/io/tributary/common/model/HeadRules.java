@@ -8,7 +8,7 @@ import io.tributary.common.config.Checks;
  * @param kind default causal-lm
  * @param tied language models: whether the head is the token embedding, transposed; default true
  * @param pooling classification: which vector stands for the sequence; default mean
- * @param classes classification: how many
+ * @param classes classification: how many; in a job it follows from the names of the classes
  * @param predictedTokens causal-lm: how many next tokens each position predicts, each further one
  *     by a block of its own (Gloeckle et al., "Better and faster large language models via
  *     multi-token prediction", 2024); default 1
@@ -57,8 +57,9 @@ public record HeadRules(
     if (kind == Kind.CLASSIFICATION) {
       Checks.absent("model.head.tied", tied, "head.kind causal-lm and masked-lm");
       pooling = pooling == null ? Pooling.MEAN : pooling;
-      Checks.required("model.head.classes", classes, "head.kind classification");
-      Checks.range("model.head.classes", classes, 2, MAX_CLASSES);
+      if (classes != null) {
+        Checks.range("model.head.classes", classes, 2, MAX_CLASSES);
+      }
     } else {
       tied = tied == null || tied;
       Checks.absent("model.head.pooling", pooling, "head.kind classification");

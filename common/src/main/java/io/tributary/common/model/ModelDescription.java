@@ -2,6 +2,7 @@ package io.tributary.common.model;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -15,7 +16,9 @@ import java.util.stream.Stream;
  * @param model a transformer's sizes and parts, from which names, shapes and order of the
  *     parameters follow
  * @param recurrent the same of a recurrent model
- * @param external the tensors of a network that is not of the family; two of the three are absent
+ * @param external the tensors of a network that is not of the family
+ * @param table columns, scaling and layers of a model of tables; three of the four are absent
+ * @param classes the names of a text classifier's answers, if they are known
  */
 public record ModelDescription(
     int formatVersion,
@@ -24,7 +27,9 @@ public record ModelDescription(
     String digest,
     TransformerConfig model,
     RecurrentConfig recurrent,
-    ExternalConfig external) {
+    ExternalConfig external,
+    TableConfig table,
+    List<String> classes) {
   /** The only format so far: little-endian floats in layout order, nothing else. */
   public static final int FORMAT_VERSION = 1;
 
@@ -41,10 +46,17 @@ public record ModelDescription(
     }
     Checks.atLeast("round", round, 0);
     Checks.digest("digest", digest, "the SHA-256 of the weights");
-    if (Stream.of(model, recurrent, external).filter(Objects::nonNull).count() != 1) {
+    if (Stream.of(model, recurrent, external, table).filter(Objects::nonNull).count() != 1) {
       throw new IllegalArgumentException(
-          "model is missing: it states the sizes; recurrent or external takes its place, one of the"
-              + " three must be there");
+          "model is missing: it states the sizes; recurrent, table or external takes its place, one"
+              + " of the four must be there");
+    }
+    if (classes != null) {
+      classes = List.copyOf(classes);
+      if (model == null || !Objects.equals(model.head().classes(), classes.size())) {
+        throw new IllegalArgumentException(
+            "classes has " + classes.size() + " names, which the model's head has not");
+      }
     }
   }
 
@@ -57,12 +69,21 @@ public record ModelDescription(
         digest,
         config instanceof TransformerConfig transformer ? transformer : null,
         config instanceof RecurrentConfig recurrentConfig ? recurrentConfig : null,
-        config instanceof ExternalConfig externalConfig ? externalConfig : null);
+        config instanceof ExternalConfig externalConfig ? externalConfig : null,
+        config instanceof TableConfig tableConfig ? tableConfig : null,
+        null);
+  }
+
+  /** The same with the names of a text classifier's answers; of any other model, the same. */
+  public ModelDescription naming(List<String> names) {
+    return model == null
+        ? this
+        : new ModelDescription(formatVersion, run, round, digest, model, null, null, null, names);
   }
 
   /** What the model is. */
   public ModelConfig config() {
-    return model != null ? model : recurrent != null ? recurrent : external;
+    return model != null ? model : recurrent != null ? recurrent : table != null ? table : external;
   }
 
   /**
@@ -78,6 +99,8 @@ public record ModelDescription(
         UserErrorException.Kind.USAGE,
         "the model of run "
             + run
-            + " is an external network: only the programs of its sites can compute it");
+            + (table != null
+                ? " reads tables, not texts: `tributary predict` uses it"
+                : " is an external network: only the programs of its sites can compute it"));
   }
 }

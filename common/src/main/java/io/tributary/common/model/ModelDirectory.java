@@ -32,6 +32,9 @@ public final class ModelDirectory {
   /** Name of the description; it is the head: the weights it names are the model. */
   public static final String DESCRIPTION_FILE = "model.json";
 
+  /** Name of the tokenizer of a model that reads no plain bytes. */
+  public static final String TOKENIZER_FILE = "tokenizer.json";
+
   private static final String WEIGHTS_SUFFIX = ".f32";
   private static final String STATE_SUFFIX = ".state";
   private static final List<String> BLOB_SUFFIXES = List.of(WEIGHTS_SUFFIX, STATE_SUFFIX);
@@ -113,6 +116,15 @@ public final class ModelDirectory {
     }
     DurableFiles.write(
         directory.resolve(DESCRIPTION_FILE), ConfigReader.toCanonicalJson(description));
+  }
+
+  /** Gives another directory this one's tokenizer, if it has one. */
+  public void copyTokenizerTo(ModelDirectory other) throws IOException {
+    Path tokenizer = directory.resolve(TOKENIZER_FILE);
+    if (Files.isRegularFile(tokenizer)) {
+      DurableFiles.write(
+          other.directory.resolve(TOKENIZER_FILE), out -> Files.copy(tokenizer, out));
+    }
   }
 
   /** Whether the description is there, whole, and names these weights. */

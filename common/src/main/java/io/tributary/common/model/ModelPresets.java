@@ -24,7 +24,12 @@ public final class ModelPresets {
     TextModelConfig preset = PRESETS.get(name);
     if (preset == null) {
       throw new IllegalArgumentException(
-          "model.preset is " + name + ": known presets are " + String.join(", ", PRESETS.keySet()));
+          "model.preset is "
+              + name
+              + ": known presets are "
+              + String.join(", ", PRESETS.keySet())
+              + "; for tables "
+              + String.join(", ", TableConfig.PRESETS));
     }
     return preset;
   }

@@ -72,6 +72,7 @@ public final class NewModelDirectory {
           } catch (UnsupportedOperationException | FileSystemException e) {
             DurableFiles.write(kept, out -> Files.copy(source.weightsFile(digest), out));
           }
+          source.copyTokenizerTo(model);
           model.describe(description);
         });
     return digest;

@@ -83,6 +83,13 @@ public final class StartingWeights implements WeightStream, Closeable {
       requireSameText(text, other);
     } else if (model instanceof ExternalConfig wanted && source instanceof ExternalConfig found) {
       requireEqual("external.program", wanted.program(), found.program());
+    } else if (model instanceof TableConfig wanted && source instanceof TableConfig found) {
+      requireEqual("network", wanted.network(), found.network());
+      if (!wanted.equals(found)) {
+        throw new IllegalArgumentException(
+            "data.features or data.label differ from those of the model it starts from, whose"
+                + " weights would mean something else: state them as its model.json does");
+      }
     } else {
       requireEqual("kind", model.getClass().getSimpleName(), source.getClass().getSimpleName());
     }

@@ -119,6 +119,11 @@ public record TransformerConfig(
 
   /** Checks every size, and that the parts fit together: each refusal says why. */
   private void requireFit() {
+    if (!head.languageModel() && head.classes() == null) {
+      throw new IllegalArgumentException(
+          "model.head.classes is missing: head.kind classification needs it, or the job's"
+              + " data.label.classes");
+    }
     Checks.range("model.vocabulary-size", vocabularySize, 2, MAX_SIZE);
     Checks.range("model.width", width, 1, MAX_SIZE);
     Checks.range("model.layers", layers, 1, MAX_LAYERS);

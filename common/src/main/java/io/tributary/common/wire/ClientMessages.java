@@ -2,9 +2,11 @@ package io.tributary.common.wire;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.LogRequest;
+import io.tributary.common.wire.v1.ModelRequest;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.TaskAccepted;
@@ -15,7 +17,10 @@ import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.common.wire.v1.UploadCommit;
 import io.tributary.common.wire.v1.UploadOffer;
 import io.tributary.common.wire.v1.UploadStatus;
+import java.math.BigDecimal;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Every message that a client sends, in one place: what is not built here does not leave a site,
@@ -100,12 +105,44 @@ public final class ClientMessages {
    * @param exampleCount how many bytes were predicted
    */
   public static Envelope report(TaskId task, double lossTotal, long exampleCount) {
+    return report(task, lossTotal, exampleCount, List.of(), List.of());
+  }
+
+  /** Reports an evaluation with what the model answered. */
+  public static Envelope report(
+      TaskId task,
+      double lossTotal,
+      long exampleCount,
+      List<Long> answerCounts,
+      List<BigDecimal> answerSums) {
     return Envelope.newBuilder()
         .setEvaluationReport(
             EvaluationReport.newBuilder()
                 .setKey(task.toProto())
                 .setLossTotal(lossTotal)
-                .setExampleCount(exampleCount))
+                .setExampleCount(exampleCount)
+                .addAllAnswerCounts(answerCounts)
+                .addAllAnswerSums(answerSums.stream().map(BigDecimal::doubleValue).toList()))
+        .build();
+  }
+
+  /** Says whether the site could take part in a job. */
+  public static Envelope checked(long id, SiteCheck check) {
+    CheckAnswer.Builder answer =
+        CheckAnswer.newBuilder()
+            .setId(id)
+            .addAllMissingColumns(check.missingColumns())
+            .putAllUnknownValues(check.unknownValues())
+            .addAllOtherUnits(check.otherUnits());
+    Optional.ofNullable(check.usableRows()).ifPresent(answer::setUsableRows);
+    Optional.ofNullable(check.refusal()).map(OneLine::of).ifPresent(answer::setReason);
+    return Envelope.newBuilder().setCheckAnswer(answer).build();
+  }
+
+  /** Asks for a completed job's finished model, from a byte on. */
+  public static Envelope modelRequest(String run, long offset) {
+    return Envelope.newBuilder()
+        .setModelRequest(ModelRequest.newBuilder().setRunId(run).setOffset(offset))
         .build();
   }
 

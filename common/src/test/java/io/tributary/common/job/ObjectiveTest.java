@@ -62,7 +62,7 @@ class ObjectiveTest {
     assertThatThrownBy(() -> read("gpt-tiny", "objective: translation"))
         .hasMessageContaining(
             "objective is the text \"translation\" but must be one of language-model,"
-                + " masked-language-model, classification, infilling");
+                + " masked-language-model, classification, regression, infilling");
   }
 
   @Test

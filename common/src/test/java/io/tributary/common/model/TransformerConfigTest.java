@@ -85,6 +85,7 @@ class TransformerConfigTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage(
             "model.preset is gpt-huge: known presets are bert-minilm, char-lstm, gpt-small,"
-                + " gpt-tiny, llama-tiny, moe-tiny, shakespeare-tiny, t5-tiny");
+                + " gpt-tiny, llama-tiny, moe-tiny, shakespeare-tiny, t5-tiny; for tables"
+                + " logistic-regression, linear-regression, mlp");
   }
 }

@@ -54,7 +54,7 @@ class LogChainTest {
     assertThat(empty.headHash()).isEqualTo(LogEntry.NOTHING);
   }
 
-  @Property(tries = 2000)
+  @Property
   void anyTurnedBitIsFound(
       @ForAll @IntRange(min = 0, max = ROUNDS) int index,
       @ForAll @IntRange(min = 0, max = 99_999) int position,

@@ -64,7 +64,7 @@ class LogFileTest {
   }
 
   /** Whatever byte of a file is changed: it reads as no log, or the chain breaks. */
-  @Property(tries = 2000)
+  @Property
   void anyChangedByteIsFound(
       @ForAll @IntRange(min = 0, max = 99_999) int position,
       @ForAll @IntRange(min = 1, max = 255) int change)

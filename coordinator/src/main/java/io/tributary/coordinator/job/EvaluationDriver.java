@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
@@ -100,7 +101,12 @@ final class EvaluationDriver extends Phase {
     context.activity().stopped(site, context.now());
     EvaluationEvent event;
     try {
-      HeldOutLoss loss = new HeldOutLoss(report.getLossTotal(), report.getExampleCount());
+      HeldOutLoss loss =
+          new HeldOutLoss(
+              report.getLossTotal(),
+              report.getExampleCount(),
+              AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList()));
+      loss.answers().requirePossible(context.spec(), loss.exampleCount());
       event = new EvaluationEvent.Reported(context.now(), site, loss);
     } catch (IllegalArgumentException e) {
       event = new EvaluationEvent.ReportRefused(context.now(), site, e.getMessage());

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.store.CrashMoment;
@@ -496,8 +497,8 @@ public final class JobRunner {
     ModelReference base = head.orElseThrow();
     if (halt.isPresent()) {
       haltWhenIdle();
-    } else if (base.round() >= context.spec().rounds()) {
-      end(JobState.COMPLETED, null);
+    } else if (base.round() >= context.spec().rounds() || history.best().isExhausted()) {
+      finish(base);
     } else {
       round = base.round() + 1;
       history.start();
@@ -585,6 +586,40 @@ public final class JobRunner {
 
   // ---- how the job ends ----
 
+  /**
+   * No more rounds. A finished model that is not the newest is evaluated once more: that brings it
+   * to every site before the job ends, and this process with it.
+   */
+  private void finish(ModelReference newest) {
+    RoundRecord kept = history.best().kept(true).orElseThrow();
+    String why =
+        newest.round() < context.spec().rounds()
+            ? "stop-after: no better held-out loss for " + context.spec().stopAfter() + " rounds"
+            : null;
+    if (context.spec().rounds() == 0 && kept.heldOut().loss() == null) {
+      end(JobState.FAILED, kept.heldOut().whyNoLoss());
+    } else if (kept.round() == newest.round()) {
+      end(JobState.COMPLETED, why);
+    } else {
+      RoundRules rules = context.spec().round();
+      whenDone(
+          context.models().finish(kept.round(), kept.modelDigest()),
+          model -> {
+            if (!isHalted()) {
+              evaluate(
+                  Kinds.with(
+                      evaluationPlan(rules.quorum(), rules.rejoinGraceMillis(), Optional.empty()),
+                      "round",
+                      kept.round()),
+                  model,
+                  again -> end(JobState.COMPLETED, why));
+            } else if (halt.filter(wanted -> !wanted.isPause()).isPresent()) {
+              end(JobState.COMPLETED, why); // nothing was left to stop
+            }
+          });
+    }
+  }
+
   /** Ends the job as it was asked to, once nothing is open: a round may have to fold first. */
   void haltWhenIdle() {
     context.pending().whenIdle(this::halted);
@@ -628,7 +663,9 @@ public final class JobRunner {
       context.uploads().roundEnded(round);
     }
     try {
-      context.gateway().broadcast(LedgerAnswers.jobEnded(context.job().in(outcome, told)));
+      context
+          .gateway()
+          .broadcast(LedgerAnswers.jobEnded(context.job().in(outcome, told), history.best()));
     } finally { // a caller waits for the end, whatever became of the message
       leave(outcome.name().toLowerCase(Locale.ROOT), why);
     }
@@ -655,20 +692,28 @@ public final class JobRunner {
     Optional<ModelRow> published =
         head.map(model -> new ModelRow(model.round(), model.digest(), Optional.empty()))
             .or(() -> context.ledger().head(context.runId()));
+    boolean completed = state.equals("completed");
+    Optional<RoundRecord> kept = history.best().kept(completed);
+    Optional<RoundRecord.HeldOut> heldOut = kept.map(RoundRecord::heldOut);
     return new JobSummary(
         context.job().name(),
         state,
-        reason == null ? history.whyNoLoss() : reason,
+        reason == null ? heldOut.map(RoundRecord.HeldOut::whyNoLoss).orElse(null) : reason,
         published.map(ModelRow::round).orElse(0),
         history.initialLoss(),
-        history.latestLoss(),
-        published.map(ModelRow::digest).orElse(null),
+        heldOut.map(RoundRecord.HeldOut::loss).orElse(null),
+        kept.filter(any -> completed)
+            .map(RoundRecord::modelDigest)
+            .or(() -> published.map(ModelRow::digest))
+            .orElse(null),
         head.map(model -> model.weights().toAbsolutePath().getParent().toString()).orElse(null),
         context.gateway().bytesUp(),
         context.gateway().bytesDown(),
         seconds(),
         history.overheadSecondsMedian(),
-        peakResidentBytes());
+        peakResidentBytes(),
+        heldOut.map(RoundRecord.HeldOut::scores).orElse(null),
+        history.best().remark(completed));
   }
 
   /** The job as it stands now. */

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.job.Scores;
 
 /**
  * How a job ended: what the coordinator process prints last.
@@ -12,7 +13,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  *     if it has
  * @param rounds committed rounds
  * @param heldOutLossInitial of the initial weights; absent if too few sites reported
- * @param heldOutLossFinal of the last model; absent if too few sites reported
+ * @param heldOutLossFinal of the model that is kept; absent if too few sites reported
  * @param modelDigest SHA-256 of the published model; absent if there is none
  * @param modelDirectory where it is
  * @param bytesUp from sites, in this process
@@ -20,6 +21,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param seconds wall time since this process took the job up
  * @param roundOverheadSecondsMedian over committed rounds; absent if there is none
  * @param peakResidentBytes of the process; absent where the system does not tell
+ * @param scores of the model that is kept, on all sites' held-out examples; absent if it has none
+ * @param remark which round was best; absent if the last one was
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobSummary(
@@ -35,7 +38,9 @@ public record JobSummary(
     long bytesDown,
     double seconds,
     Double roundOverheadSecondsMedian,
-    Long peakResidentBytes) {
+    Long peakResidentBytes,
+    Scores scores,
+    String remark) {
 
   /** Whether all rounds were committed. */
   @com.fasterxml.jackson.annotation.JsonIgnore

@@ -8,6 +8,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
+import io.tributary.common.wire.v1.FinishedModel;
 import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -109,13 +110,21 @@ public final class LedgerAnswers {
   }
 
   /** What sites are told when a job has ended. */
-  public static Envelope jobEnded(JobRow job) {
-    return Envelope.newBuilder()
-        .setFarewell(
-            Farewell.newBuilder()
-                .setRunId(job.runId())
-                .setCompleted(job.state() == JobState.COMPLETED)
-                .setReason(OneLine.of(job.reason())))
-        .build();
+  public static Envelope jobEnded(JobRow job, BestRound best) {
+    Farewell.Builder farewell =
+        Farewell.newBuilder()
+            .setRunId(job.runId())
+            .setCompleted(job.state() == JobState.COMPLETED)
+            .setReason(OneLine.of(job.reason()));
+    best.kept(true)
+        .filter(any -> farewell.getCompleted())
+        .ifPresent(
+            kept ->
+                farewell.setModel(
+                    FinishedModel.newBuilder()
+                        .setRunId(job.runId())
+                        .setRound(kept.round())
+                        .setJobJson(job.jobJson())));
+    return Envelope.newBuilder().setFarewell(farewell).build();
   }
 }

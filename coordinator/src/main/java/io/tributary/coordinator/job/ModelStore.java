@@ -81,4 +81,14 @@ public interface ModelStore {
 
   /** Makes what was folded last the durable head: sealed, logged, in the ledger, described. */
   CompletableFuture<ModelReference> publish(Draft draft);
+
+  /** This model stays when newer ones are published, in place of the one that was named before. */
+  void retain(String digest);
+
+  /**
+   * Makes an older model the one that the job's directory describes.
+   *
+   * @return fails as {@link #reopen} does
+   */
+  CompletableFuture<ModelReference> finish(int round, String digest);
 }

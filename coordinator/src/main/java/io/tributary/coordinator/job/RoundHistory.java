@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.Scores;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.UploadRow;
@@ -56,10 +58,11 @@ final class RoundHistory {
   private long downAtStart;
 
   private Double initialLoss;
-  private RoundRecord.HeldOut latest; // of the newest model, not of the last that had a loss
+  private final BestRound best;
 
   RoundHistory(JobContext context) {
     this.context = context;
+    this.best = new BestRound(context.spec(), List.of());
   }
 
   /** A round, its next attempt or the first evaluation starts. */
@@ -122,13 +125,8 @@ final class RoundHistory {
     return initialLoss;
   }
 
-  Double latestLoss() {
-    return latest == null ? null : latest.loss();
-  }
-
-  /** Why the newest model has no loss; null if it has one. */
-  String whyNoLoss() {
-    return latest == null ? null : latest.whyNoLoss();
+  BestRound best() {
+    return best;
   }
 
   /** Median over committed rounds, or null if there is none. */
@@ -185,6 +183,9 @@ final class RoundHistory {
     }
     context.crash().reached(CrashMoment.ROUND_RECORDED);
     context.journal().accept(record);
+    if (heldOut != null && heldOut.scores() != null) {
+      LOG.info("job={} round={} {}", context.runId(), round, heldOut.scores().sentence());
+    }
   }
 
   private void remember(RoundRecord record) {
@@ -193,11 +194,10 @@ final class RoundHistory {
       recent.removeFirst();
     }
     recent.addLast(record);
-    if (record.heldOut() != null) {
-      latest = record.heldOut();
-      if (record.round() == 0) {
-        initialLoss = latest.loss();
-      }
+    best.add(record);
+    best.kept(true).ifPresent(kept -> context.models().retain(kept.modelDigest()));
+    if (record.heldOut() != null && record.round() == 0) {
+      initialLoss = record.heldOut().loss();
     }
     if (record.outcome().equals("committed")) {
       overheads.add(record.overheadSeconds());
@@ -236,19 +236,27 @@ final class RoundHistory {
 
   private RoundRecord.HeldOut heldOut(EvaluationState.Finished evaluation) {
     List<HeldOutLoss> reports = new ArrayList<>();
+    AnswerSums answers = AnswerSums.NONE;
+    long answered = 0;
     List<RoundRecord.SiteLoss> sites = new ArrayList<>();
     for (Map.Entry<SiteName, SiteTask> entry : evaluation.tasks().entrySet()) {
       SiteState state = entry.getValue().state();
       Double loss = null;
       Long exampleCount = null;
+      Scores scores = null;
       if (state instanceof SiteState.Reported reported) { // in the order of names: fixed sums
         reports.add(reported.loss());
         loss = reported.loss().loss();
         exampleCount = reported.loss().exampleCount();
+        scores = reported.loss().answers().scores(context.spec().data(), exampleCount);
+        if (scores != null) {
+          answers = answers.plus(reported.loss().answers());
+          answered += exampleCount;
+        }
       }
       sites.add(
           new RoundRecord.SiteLoss(
-              entry.getKey().value(), state.label(), reason(state), loss, exampleCount));
+              entry.getKey().value(), state.label(), reason(state), loss, exampleCount, scores));
     }
     HeldOutLoss.Sum loss = HeldOutLoss.together(reports, context.spec());
     long asked = // a report that failed a check is no answer: else one liar's could stand for all
@@ -264,6 +272,11 @@ final class RoundHistory {
               .formatted(reports.size(), asked, share, reason);
     }
     return new RoundRecord.HeldOut(
-        stated ? loss.loss() : null, loss.lossTotal(), loss.exampleCount(), reason, sites);
+        stated ? loss.loss() : null,
+        loss.lossTotal(),
+        loss.exampleCount(),
+        reason,
+        sites,
+        stated ? answers.scores(context.spec().data(), answered) : null);
   }
 }

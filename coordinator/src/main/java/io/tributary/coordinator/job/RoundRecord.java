@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.job.Scores;
 import java.util.List;
 import java.util.Map;
 
@@ -102,10 +103,23 @@ public record RoundRecord(
    * @param exampleCount over all reports, as far as they count
    * @param reason why the evaluation closed, and why there is no loss
    * @param sites every site that was asked
+   * @param scores on the union of all reports' examples, by exact sums and without bounds; absent
+   *     without a loss, and for a model that has neither classes nor a number
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record HeldOut(
-      Double loss, double lossTotal, long exampleCount, String reason, List<SiteLoss> sites) {
+      Double loss,
+      double lossTotal,
+      long exampleCount,
+      String reason,
+      List<SiteLoss> sites,
+      Scores scores) {
+    /** A loss alone. */
+    public HeldOut(
+        Double loss, double lossTotal, long exampleCount, String reason, List<SiteLoss> sites) {
+      this(loss, lossTotal, exampleCount, reason, sites, null);
+    }
+
     /** Why there is no loss; null if there is one. */
     public String whyNoLoss() {
       return loss == null ? reason : null;
@@ -120,8 +134,9 @@ public record RoundRecord(
    * @param reason why it did not report; absent if it did
    * @param loss on its own held-out part, as it said but at most 1,000
    * @param exampleCount of its own held-out part, as it said
+   * @param scores of that part, as it said
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record SiteLoss(
-      String site, String state, String reason, Double loss, Long exampleCount) {}
+      String site, String state, String reason, Double loss, Long exampleCount, Scores scores) {}
 }

@@ -51,7 +51,7 @@ public interface UploadStore {
             "update has %s bytes but %s trainable parameters need %s"
                 .formatted(
                     manifest.totalBytes(),
-                    job.model().config().layout().trainableCount(),
+                    job.modelConfig().layout().trainableCount(),
                     job.updateBytes()));
       }
       if (manifest.chunkBytes() % valueBytes != 0) {

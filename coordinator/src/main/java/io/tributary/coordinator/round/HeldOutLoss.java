@@ -2,6 +2,7 @@ package io.tributary.coordinator.round;
 
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.SiteBound;
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import java.util.List;
 
@@ -12,8 +13,9 @@ import java.util.List;
  * @param lossTotal sum over the examples of −ln p(answer), at least 0; at most {@link #MAX_LOSS} an
  *     example is kept
  * @param exampleCount number of predictions, at least 1
+ * @param answers what the model answered, if the site has said
  */
-public record HeldOutLoss(double lossTotal, long exampleCount) {
+public record HeldOutLoss(double lossTotal, long exampleCount, AnswerSums answers) {
   /**
    * A higher loss only says that the model is ruined, and counts as this much. Refused, it would
    * leave the loss to whoever claims a low one.
@@ -33,6 +35,11 @@ public record HeldOutLoss(double lossTotal, long exampleCount) {
       throw new IllegalArgumentException("loss_total is " + lossTotal + ": it must be at least 0");
     }
     lossTotal = Math.min(lossTotal, MAX_LOSS * exampleCount);
+  }
+
+  /** A loss alone. */
+  public HeldOutLoss(double lossTotal, long exampleCount) {
+    this(lossTotal, exampleCount, AnswerSums.NONE);
   }
 
   /** A site's loss counts up to so many times the median site's. */

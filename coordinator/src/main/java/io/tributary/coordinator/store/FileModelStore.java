@@ -83,6 +83,7 @@ public final class FileModelStore implements ModelStore {
   private final boolean
       keepAll; // else the head, and the one before it, which sites may still fetch
   private Optional<ModelRow> examined = Optional.empty(); // confined to the lane
+  private volatile String retained = "";
   private FoldCounts counts; // of what was folded last; owned by the lane
 
   /**
@@ -105,7 +106,7 @@ public final class FileModelStore implements ModelStore {
     this.models = models;
     this.job = job;
     this.spec = job.spec();
-    this.layout = spec.model().config().layout();
+    this.layout = spec.modelConfig().layout();
     this.limits = limits;
     this.ledger = ledger;
     this.signer = signer;
@@ -124,6 +125,7 @@ public final class FileModelStore implements ModelStore {
     return lane.submit(
         () -> {
           ImportedModels.besideJob(models).writeFirst(spec, models.unsealedFile(NEXT));
+          ImportedModels.besideJob(models).copyTokenizer(spec, models);
           String digest = models.seal(models.unsealedFile(NEXT), layout.parameterCount());
           crash.reached(CrashMoment.INITIAL_MODEL_SEALED);
           ModelReference initial = reference(0, digest);
@@ -180,8 +182,24 @@ public final class FileModelStore implements ModelStore {
         });
   }
 
+  @Override
+  public void retain(String digest) {
+    retained = digest;
+  }
+
+  @Override
+  public CompletableFuture<ModelReference> finish(int round, String digest) {
+    return lane.submit(
+        () -> {
+          requireSound(new ModelRow(round, digest, Optional.empty()));
+          models.describe(description(round, digest));
+          return reference(round, digest);
+        });
+  }
+
   private ModelDescription description(int round, String digest) {
-    return ModelDescription.of(spec.name(), round, digest, spec.model().config());
+    return ModelDescription.of(spec.name(), round, digest, spec.modelConfig())
+        .naming(spec.data().classes());
   }
 
   private UserErrorException refused(String what, ModelRow head, Path file, IOException cause) {
@@ -260,7 +278,7 @@ public final class FileModelStore implements ModelStore {
     try {
       models.describe(description(round, digest));
       List<ModelRow> published = ledger.models(job.runId());
-      Set<String> kept = new HashSet<>();
+      Set<String> kept = new HashSet<>(Set.of(retained));
       newest(published, KEPT_MODELS).forEach(model -> kept.add(model.digest()));
       newest(published, KEPT_STATES).forEach(model -> model.optimizerState().ifPresent(kept::add));
       models.keepOnly(kept);

@@ -64,8 +64,8 @@ public final class ImportedModels {
       ModelDirectory model = find(job);
       try {
         ModelConfig source = model.description().config();
-        StartingWeights.requireFit(job.model().config().layout(), source.layout());
-        StartingWeights.requireSameMeaning(job.model().config(), source);
+        StartingWeights.requireFit(job.modelConfig().layout(), source.layout());
+        StartingWeights.requireSameMeaning(job.modelConfig(), source);
       } catch (IllegalArgumentException e) {
         throw new UserErrorException(
             Kind.USAGE, "model.initial-weights do not fit: " + e.getMessage(), e);
@@ -79,7 +79,7 @@ public final class ImportedModels {
    * @throws UserErrorException when the model that it names is missing, damaged or does not fit
    */
   void writeFirst(JobSpec job, Path unsealed) throws IOException {
-    Layout layout = job.model().config().layout();
+    Layout layout = job.modelConfig().layout();
     if (job.model().initialWeights() == null) {
       ModelDirectory.write(unsealed, new InitialWeights(layout, job.seed()));
       return;
@@ -92,6 +92,13 @@ public final class ImportedModels {
     try (StartingWeights weights =
         StartingWeights.open(layout, job.seed(), source, model.weightsFile(description.digest()))) {
       ModelDirectory.write(unsealed, weights);
+    }
+  }
+
+  /** Puts the tokenizer of the model that a job starts from beside the job's own models. */
+  void copyTokenizer(JobSpec job, ModelDirectory into) throws IOException {
+    if (job.model().initialWeights() != null) {
+      find(job).copyTokenizerTo(into);
     }
   }
 

@@ -112,7 +112,7 @@ public final class LogReplay {
     this.job = job;
     this.encryption = encryption;
     this.scratch = new ModelDirectory(scratch);
-    this.layout = job.spec().model().config().layout();
+    this.layout = job.spec().modelConfig().layout();
     this.stateValues = job.spec().server().stateValues(layout.trainableCount());
     this.fold =
         new ModelAggregator(

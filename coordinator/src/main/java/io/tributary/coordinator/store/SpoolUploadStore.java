@@ -193,7 +193,7 @@ public final class SpoolUploadStore implements UploadStore {
     this.keys = new RoundKeys(keys, job.runId(), encryption);
     this.spoolDirectory = spool;
     this.keptDirectory = kept;
-    this.layout = job.spec().model().config().layout();
+    this.layout = job.spec().modelConfig().layout();
     this.signer = signer;
     this.pseudonyms = new Pseudonyms(job.pseudonymKey());
     this.clock = clock;

@@ -74,6 +74,18 @@ public final class PyTorchPeer {
         threads);
   }
 
+  /** Runs NumPy's twin of {@code bench table} once, on one thread. */
+  public static double numpyRowsPerSecond(String python, Object... words)
+      throws IOException, InterruptedException {
+    Path script = Path.of(System.getProperty("tributary.lab"), "peers", "numpy_table.py");
+    return new PyTorchPeer(
+            Stream.concat(Stream.of(python, script), Stream.of(words))
+                .map(String::valueOf)
+                .toList(),
+            1)
+        .answer(1)[0];
+  }
+
   /** The sizes of a model and some numbers more. */
   private static Stream<String> words(TransformerConfig config, Integer... more) {
     Stream<Integer> sizes =

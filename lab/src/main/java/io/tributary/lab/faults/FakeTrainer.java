@@ -52,7 +52,7 @@ final class FakeTrainer implements LocalTrainer {
 
   /** What training gives. */
   static float[] delta(JobSpec job, SiteName site, int round, float[] base, long noise) {
-    int values = job.model().config().layout().trainableCount();
+    int values = job.modelConfig().layout().trainableCount();
     CounterRandom random =
         new CounterRandom(
             CounterRandom.deriveSeed(

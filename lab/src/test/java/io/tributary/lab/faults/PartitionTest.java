@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
  * interleavings, and every promise is checked throughout.
  */
 class PartitionTest {
-  private static final int INTERLEAVINGS = 20;
+  private static final int INTERLEAVINGS =
+      Integer.getInteger("jqwik.tries.default", 1_000) / 50; // 5, and with the slow tests 40
   private static final long DEADLINE_MILLIS = 60_000;
   private static final long SHORT_MILLIS = 25_000; // beyond the idle timeout, within the deadline
   private static final long LONG_MILLIS = 100_000; // beyond the deadline

@@ -4,32 +4,34 @@ import io.tributary.common.random.CounterRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
- * Deals paragraphs by {@link Partition.Dirichlet}: site after site draws its proportions q from
- * Dirichlet(alpha · p), where p are the classes' shares of all bytes, then a class by q and the
- * class's next paragraph, until it has its equal part of the bytes. A class that runs out leaves q.
+ * Deals paragraphs, or rows, by {@link Partition.Dirichlet}: site after site draws its proportions
+ * q from Dirichlet(alpha · p), where p are the classes' shares of all bytes, then a class by q and
+ * the class's next paragraph, until it has its equal part of the bytes. A class that runs out
+ * leaves q.
  *
  * <p>Gamma variables are drawn in logarithms: with a small shape they are smaller than any double.
  */
-final class DirichletPartitioner {
-  private final List<List<TextSlice>> classes;
+final class DirichletPartitioner<T> {
+  private final List<List<T>> classes;
   private final int[] next; // of each class
   private final double[] shapes;
   private final double alpha;
   private final CounterRandom random;
 
-  DirichletPartitioner(List<List<TextSlice>> classes, double alpha, long seed) {
+  DirichletPartitioner(List<List<T>> classes, ToLongFunction<T> size, double alpha, long seed) {
     this.alpha = alpha;
     this.random = new CounterRandom(seed, "tributary.simulate.dirichlet");
     this.classes = new ArrayList<>();
     this.next = new int[classes.size()];
     this.shapes = new double[classes.size()];
-    double total = classes.stream().flatMap(List::stream).mapToLong(TextSlice::size).sum();
+    double total = classes.stream().flatMap(List::stream).mapToLong(size).sum();
     for (int i = 0; i < classes.size(); i++) {
-      List<TextSlice> units = classes.get(i);
-      shapes[i] = units.stream().mapToLong(TextSlice::size).sum() / total;
-      List<TextSlice> shuffled = new ArrayList<>();
+      List<T> units = classes.get(i);
+      shapes[i] = units.stream().mapToLong(size).sum() / total;
+      List<T> shuffled = new ArrayList<>();
       for (int unit : random.permutation(units.size())) {
         shuffled.add(units.get(unit));
       }
@@ -38,12 +40,12 @@ final class DirichletPartitioner {
   }
 
   /** The next site: gives its paragraphs, one after another. */
-  Supplier<TextSlice> site() {
+  Supplier<T> site() {
     double[] weights = proportions();
     return () -> draw(weights);
   }
 
-  private TextSlice draw(double[] weights) {
+  private T draw(double[] weights) {
     double sum = 0;
     for (int i = 0; i < weights.length; i++) {
       sum += left(i) > 0 ? weights[i] : 0;

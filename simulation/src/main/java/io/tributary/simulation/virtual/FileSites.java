@@ -77,7 +77,7 @@ final class FileSites {
   }
 
   /** A site name like the text's: lower case, what does not belong in a name made a hyphen. */
-  private static SiteName unique(String text, Set<String> taken) {
+  static SiteName unique(String text, Set<String> taken) {
     String plain =
         text.toLowerCase(Locale.ROOT)
             .replaceAll("\\.(txt|md|text)$", "")

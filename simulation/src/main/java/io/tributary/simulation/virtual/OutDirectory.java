@@ -80,7 +80,7 @@ final class OutDirectory {
       }
     }
     identity.set("job", mapper.readTree(options.job().toJson()));
-    identity.put(TEXTS, SourceText.digest(options.texts()).hex());
+    identity.put(TEXTS, options.data().digest());
     return identity;
   }
 
@@ -136,7 +136,7 @@ final class OutDirectory {
     } else if (!found.toString().equals(wanted.toString())) {
       differences.add(
           name.equals(TEXTS)
-              ? "the texts are not the same"
+              ? "the texts are not the same, or the table is not"
               : name + " is " + said(wanted) + " but was " + said(found) + " there");
     }
   }

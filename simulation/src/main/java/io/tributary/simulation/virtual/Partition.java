@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * How the texts are dealt to the sites. Every byte goes to exactly one site, by (texts, sites,
@@ -119,14 +120,7 @@ public sealed interface Partition {
               + all.size()
               + " paragraphs: lower --sites or give more text by --data");
     }
-    Supplier<Supplier<TextSlice>> site;
-    if (this instanceof Dirichlet dirichlet) {
-      site = new DirichletPartitioner(classes, dirichlet.alpha(), seed)::site;
-    } else {
-      Supplier<TextSlice> shuffled = shuffled(all, seed);
-      site = () -> shuffled;
-    }
-    List<SiteText> dealt = equalParts(all, sites, site);
+    List<SiteText> dealt = equalParts(all, sites, draws(classes, TextSlice::size, seed));
     SortedMap<SiteName, SiteText> named = new TreeMap<>();
     for (int i = 0; i < sites; i++) {
       named.put(siteName(i, sites), dealt.get(i));
@@ -134,9 +128,17 @@ public sealed interface Partition {
     return named;
   }
 
-  private static Supplier<TextSlice> shuffled(List<TextSlice> units, long seed) {
+  /** What each site, from the first to the last, takes its paragraphs or rows from. */
+  default <T> Supplier<Supplier<T>> draws(
+      List<List<T>> classes, ToLongFunction<T> size, long seed) {
+    if (this instanceof Dirichlet dirichlet) {
+      return new DirichletPartitioner<>(classes, size, dirichlet.alpha(), seed)::site;
+    }
+    List<T> units = classes.stream().flatMap(List::stream).toList();
     CounterRandom random = new CounterRandom(seed, "tributary.simulate.iid");
-    return Arrays.stream(random.permutation(units.size())).mapToObj(units::get).iterator()::next;
+    Supplier<T> shuffled =
+        Arrays.stream(random.permutation(units.size())).mapToObj(units::get).iterator()::next;
+    return () -> shuffled;
   }
 
   /**
@@ -171,7 +173,7 @@ public sealed interface Partition {
   }
 
   /** {@code site-001} of 250: names sort like their numbers. */
-  private static SiteName siteName(int index, int sites) {
+  static SiteName siteName(int index, int sites) {
     int digits = Math.max(2, Integer.toString(sites).length());
     return new SiteName(String.format(Locale.ROOT, "site-%0" + digits + "d", index + 1));
   }

@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.job.Scores;
 import io.tributary.coordinator.job.RoundRecord;
 
 /**
@@ -21,6 +22,7 @@ import io.tributary.coordinator.job.RoundRecord;
  *     written
  * @param trainingSeconds inside trainers, over all workers, since the line before; likewise
  * @param modelDigest of the published model; absent if it was aborted
+ * @param scores over all sites; absent if the model has none
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundLine(
@@ -37,7 +39,8 @@ public record RoundLine(
     double virtualSeconds,
     Double wallSeconds,
     Double trainingSeconds,
-    String modelDigest) {
+    String modelDigest,
+    Scores scores) {
 
   static RoundLine of(RoundRecord record, Double wallSeconds, Double trainingSeconds) {
     RoundRecord.HeldOut heldOut = record.heldOut();
@@ -55,7 +58,8 @@ public record RoundLine(
         record.seconds(),
         wallSeconds,
         trainingSeconds,
-        record.modelDigest());
+        record.modelDigest(),
+        heldOut == null ? null : heldOut.scores());
   }
 
   private static int count(RoundRecord record, String state) {

@@ -27,10 +27,16 @@ import org.apache.commons.csv.CSVPrinter;
  */
 final class RoundTables {
   private static final List<String> COLUMNS =
-      Arrays.stream(RoundLine.class.getRecordComponents()).map(RecordComponent::getName).toList();
+      Arrays.stream(RoundLine.class.getRecordComponents())
+          .map(RecordComponent::getName)
+          .filter(name -> !name.equals("scores"))
+          .toList();
+  private static final List<String> SCORES =
+      List.of("accuracy", "majorityAccuracy", "balancedAccuracy", "macroF1", "auc", "rmse", "r2");
   private static final String WALL = "wallSeconds";
   private static final String TRAINING = "trainingSeconds";
 
+  private final List<String> columns = new ArrayList<>(COLUMNS);
   private final Path csv;
   private final Path jsonLines;
   private final ObjectMapper mapper = new ObjectMapper();
@@ -43,15 +49,18 @@ final class RoundTables {
   /**
    * Writes both files from the ledger's records.
    *
+   * @param scored whether the job has more than a loss
    * @param records JSON of each, in order
    * @param lines takes a line of each record
    */
-  static RoundTables open(Path csv, Path jsonLines, List<String> records, List<RoundLine> lines)
+  static RoundTables open(
+      boolean scored, Path csv, Path jsonLines, List<String> records, List<RoundLine> lines)
       throws IOException {
     RoundTables tables = new RoundTables(csv, jsonLines);
+    tables.columns.addAll(scored ? SCORES : List.of());
     Map<String, JsonNode> measured = tables.measured();
     Files.deleteIfExists(jsonLines);
-    Files.writeString(csv, String.join(",", COLUMNS) + "\r\n");
+    Files.writeString(csv, String.join(",", tables.columns) + "\r\n");
     for (String json : records) {
       RoundRecord record = tables.mapper.readValue(json, RoundRecord.class);
       JsonNode old = measured.get(key(record.round(), record.attempt()));
@@ -98,8 +107,8 @@ final class RoundTables {
     try (CSVPrinter printer = new CSVPrinter(row, CSVFormat.RFC4180)) {
       JsonNode cells = mapper.valueToTree(line);
       List<String> values = new ArrayList<>();
-      for (String column : COLUMNS) {
-        values.add(cells.path(column).asText(""));
+      for (String column : columns) {
+        values.add(cells.findPath(column).asText(""));
       }
       printer.printRecord(values);
     }

@@ -8,6 +8,7 @@ import io.tributary.client.train.LocalPlan;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.store.CrashPoint;
@@ -17,6 +18,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.RoundRecord;
@@ -44,7 +46,7 @@ import java.util.concurrent.CompletionException;
  * with virtual sites, in-memory connections and virtual time. The façade of this package.
  *
  * <pre>
- *   Partition ─► SiteText ─► VirtualClient ◄─MemoryConnection─► CoordinatorCore ─► ledger, spools, models
+ *   SimulatedData ─► Site ─► VirtualClient ◄─MemoryConnection─► CoordinatorCore ─► ledger, spools, models
  *                                │                                  │
  *                            WorkerPool                        RoundTables
  * </pre>
@@ -64,6 +66,7 @@ public final class Simulation {
   private final long startNanos = System.nanoTime();
   private final List<RoundLine> lines = new ArrayList<>();
   private final Set<String> recorded = new HashSet<>(); // attempts that have a line
+  private final BestRound best;
   private final ObjectMapper mapper = new ObjectMapper();
   private long lineNanos = startNanos;
   private long lineTrainingNanos;
@@ -75,6 +78,7 @@ public final class Simulation {
     this.options = options;
     this.audience = audience;
     this.job = options.job();
+    this.best = new BestRound(job, List.of());
   }
 
   /**
@@ -91,19 +95,24 @@ public final class Simulation {
   }
 
   private SimulationResult run() throws IOException {
-    SortedMap<SiteName, SiteText> texts =
-        options.partition().deal(options.texts(), options.sites(), job.seed());
-    SortedMap<SiteName, LocalPlan> plans = VirtualFleet.plans(job, texts);
+    SortedMap<SiteName, SimulatedData.Site> sites =
+        options.data().deal(job, options.partition(), options.sites(), options.threadsPerWorker());
+    SortedMap<SiteName, LocalPlan> plans = VirtualFleet.plans(job, options.data().unit(), sites);
     OutDirectory out = OutDirectory.open(options);
     try (CoordinatorHome home = CoordinatorHome.open(out.coordinatorHome());
         Ledger ledger = SqliteLedger.open(home.ledger(), home.path())) {
       Optional<JobRow> known = ledger.jobs().stream().findFirst();
       List<String> records = known.map(run -> ledger.records(run.runId())).orElse(List.of());
-      RoundTables tables = RoundTables.open(out.csv(), out.jsonLines(), records, lines);
+      RoundTables tables =
+          RoundTables.open(
+              !Scores.heads(job.objective()).isEmpty(), out.csv(), out.jsonLines(), records, lines);
+      for (String json : records) {
+        best.add(mapper.readValue(json, RoundRecord.class));
+      }
       audience.started(
-          texts.size(),
-          texts.values().stream().mapToInt(SiteText::size).min().orElse(0),
-          texts.values().stream().mapToInt(SiteText::size).max().orElse(0),
+          sites.size(),
+          sites.values().stream().mapToInt(SimulatedData.Site::size).min().orElse(0),
+          sites.values().stream().mapToInt(SimulatedData.Site::size).max().orElse(0),
           plans.values().stream().mapToLong(LocalPlan::steps).sum());
       for (RoundLine line : lines) {
         recorded.add(line.round() + "." + line.attempt());
@@ -114,12 +123,12 @@ public final class Simulation {
         String outcome = run.state().name().toLowerCase(java.util.Locale.ROOT);
         return result(outcome, run.reason().isEmpty() ? null : run.reason(), null, 0);
       }
-      return federate(texts, plans, out, home, ledger, tables);
+      return federate(sites, plans, out, home, ledger, tables);
     }
   }
 
   private SimulationResult federate(
-      SortedMap<SiteName, SiteText> texts,
+      SortedMap<SiteName, SimulatedData.Site> sites,
       SortedMap<SiteName, LocalPlan> plans,
       OutDirectory out,
       CoordinatorHome home,
@@ -152,7 +161,7 @@ public final class Simulation {
       fleet[0] =
           new VirtualFleet(
               options,
-              texts,
+              sites,
               plans,
               time,
               workers,
@@ -235,6 +244,7 @@ public final class Simulation {
           RoundLine.of(record, (now - lineNanos) / NANOS, (training - lineTrainingNanos) / NANOS);
       tables.add(record, line);
       lines.add(line);
+      best.add(record);
       audience.round(line);
     } catch (IOException e) {
       throw new UserErrorException(
@@ -255,12 +265,9 @@ public final class Simulation {
       String outcome, String reason, Long peakResidentBytes, long trainingNanos) {
     double wall = (System.nanoTime() - startNanos) / NANOS;
     double training = trainingNanos / NANOS;
-    RoundLine last = null;
-    int committed = 0;
-    for (RoundLine line : lines) {
-      committed += line.outcome().equals("committed") ? 1 : 0;
-      last = line.modelDigest() == null ? last : line;
-    }
+    boolean completed = outcome.equals("completed");
+    RoundRecord last = best.kept(completed).orElse(null);
+    int committed = (int) lines.stream().filter(line -> line.outcome().equals("committed")).count();
     return new SimulationResult(
         job.name(),
         outcome,
@@ -274,7 +281,7 @@ public final class Simulation {
         job.round().quorum(),
         options.workers(),
         lines.isEmpty() ? null : lines.get(0).heldOutLoss(),
-        last == null ? null : last.heldOutLoss(),
+        last == null ? null : last.heldOut().loss(),
         last == null ? null : last.modelDigest(),
         lines.stream().mapToLong(RoundLine::dropped).sum(),
         wall,
@@ -282,6 +289,8 @@ public final class Simulation {
         training == 0 ? null : wall * options.workers() / training,
         peakResidentBytes,
         options.out().toAbsolutePath().normalize().toString(),
-        lines);
+        lines,
+        last == null ? null : last.heldOut().scores(),
+        best.remark(completed));
   }
 }

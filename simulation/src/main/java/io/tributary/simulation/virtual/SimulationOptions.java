@@ -10,7 +10,7 @@ import java.util.List;
  * Everything that a simulation is made of.
  *
  * @param job fitted by {@link SimulationRules}
- * @param texts what is dealt
+ * @param data what is dealt
  * @param dataName where the texts come from, for people
  * @param sites how many
  * @param partition how the texts are dealt
@@ -23,7 +23,7 @@ import java.util.List;
  */
 public record SimulationOptions(
     JobSpec job,
-    List<SourceText> texts,
+    SimulatedData data,
     String dataName,
     int sites,
     Partition partition,
@@ -48,7 +48,7 @@ public record SimulationOptions(
       Path out) {
     this(
         job,
-        texts,
+        new SimulatedData.Texts(texts),
         dataName,
         sites,
         partition,
@@ -59,9 +59,8 @@ public record SimulationOptions(
         Attack.NONE);
   }
 
-  /** Copies the texts and checks the bounds. */
+  /** Checks the bounds. */
   public SimulationOptions {
-    texts = SourceText.checked(texts, Runtime.getRuntime().maxMemory());
     if (workers < 1 || workers > MAX_WORKERS) {
       throw new UserErrorException(
           Kind.USAGE, "--workers is " + workers + " but must be 1 to " + MAX_WORKERS);
@@ -84,7 +83,7 @@ public record SimulationOptions(
   public SimulationOptions with(JobSpec otherJob, Attack otherAttack, Path otherOut) {
     return new SimulationOptions(
         otherJob,
-        texts,
+        data,
         dataName,
         sites,
         partition,

@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.job.Scores;
 import java.util.List;
 
 /**
@@ -28,6 +29,8 @@ import java.util.List;
  * @param peakResidentBytes of this process; absent where the system does not tell
  * @param out the directory with everything
  * @param lines every attempt
+ * @param scores of the finished model; absent if it has none
+ * @param remark which round was best; absent if the last one was
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SimulationResult(
@@ -51,7 +54,9 @@ public record SimulationResult(
     Double overheadRatio,
     Long peakResidentBytes,
     String out,
-    @com.fasterxml.jackson.annotation.JsonIgnore List<RoundLine> lines) {
+    @com.fasterxml.jackson.annotation.JsonIgnore List<RoundLine> lines,
+    Scores scores,
+    String remark) {
   /** Copies the lines. */
   public SimulationResult {
     lines = List.copyOf(lines);

@@ -13,7 +13,6 @@ import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
@@ -44,15 +43,16 @@ final class VirtualClient implements LocalTrainer {
   private static final SitePolicy POLICY = new SitePolicy(8L << 30, 1_000_000_000_000L);
 
   private final SiteName name;
-  private final SiteText text;
+  private final SimulatedData.Site site;
   private final LocalPlan plan;
   private final boolean lies;
   private final VirtualFleet fleet;
   private Life life; // null while it is away
 
-  VirtualClient(SiteName name, SiteText text, LocalPlan plan, boolean lies, VirtualFleet fleet) {
+  VirtualClient(
+      SiteName name, SimulatedData.Site site, LocalPlan plan, boolean lies, VirtualFleet fleet) {
     this.name = name;
-    this.text = text;
+    this.site = site;
     this.plan = lies ? fleet.attack.claim(plan) : plan;
     this.lies = lies;
     this.fleet = fleet;
@@ -89,14 +89,13 @@ final class VirtualClient implements LocalTrainer {
           }
         };
     LocalUpdate update =
-        fleet.workers.train(engine -> new ModelTrainer(engine, text.data()).train(task, heard));
+        fleet.workers.train(engine -> site.trainer().apply(engine).train(task, heard));
     return lies ? fleet.attack.falsify(update) : update;
   }
 
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
-    return fleet.workers.train(
-        engine -> new ModelTrainer(engine, text.data()).evaluate(task, control));
+    return fleet.workers.train(engine -> site.trainer().apply(engine).evaluate(task, control));
   }
 
   /** One process of the client: what is gone when it drops out. */

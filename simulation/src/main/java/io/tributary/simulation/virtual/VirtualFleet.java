@@ -3,7 +3,6 @@ package io.tributary.simulation.virtual;
 import io.tributary.client.SharedMemory;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.train.LocalPlan;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
@@ -44,7 +43,7 @@ final class VirtualFleet {
    */
   VirtualFleet(
       SimulationOptions options,
-      SortedMap<SiteName, SiteText> texts,
+      SortedMap<SiteName, SimulatedData.Site> sites,
       SortedMap<SiteName, LocalPlan> plans,
       VirtualTime time,
       WorkerPool workers,
@@ -67,11 +66,11 @@ final class VirtualFleet {
             job.round(),
             plans.values().stream().mapToLong(LocalPlan::steps).max().orElse(1),
             plans.values().stream().mapToLong(LocalPlan::evaluationExamples).max().orElse(1));
-    texts.forEach(
-        (name, text) ->
+    sites.forEach(
+        (name, site) ->
             clients.add(
                 new VirtualClient(
-                    name, text, plans.get(name), clients.size() < attack.sites(), this)));
+                    name, site, plans.get(name), clients.size() < attack.sites(), this)));
   }
 
   /**
@@ -79,17 +78,25 @@ final class VirtualFleet {
    *
    * @throws UserErrorException of kind USAGE if a site has too little text to take part
    */
-  static SortedMap<SiteName, LocalPlan> plans(JobSpec job, SortedMap<SiteName, SiteText> texts) {
+  static SortedMap<SiteName, LocalPlan> plans(
+      JobSpec job, String unit, SortedMap<SiteName, SimulatedData.Site> sites) {
     SortedMap<SiteName, LocalPlan> plans = new TreeMap<>();
     int refusals = 0;
     String first = null;
-    for (var entry : texts.entrySet()) {
+    for (var entry : sites.entrySet()) {
       try {
-        plans.put(entry.getKey(), ModelTrainer.plan(job, entry.getValue().data()));
+        plans.put(entry.getKey(), entry.getValue().trainer().apply(null).plan(job));
       } catch (TaskRefusedException e) {
         refusals++;
         if (first == null) {
-          first = entry.getKey() + " has " + entry.getValue().size() + " bytes: " + e.getMessage();
+          first =
+              entry.getKey()
+                  + " has "
+                  + entry.getValue().size()
+                  + " "
+                  + unit
+                  + ": "
+                  + e.getMessage();
         }
       }
     }
@@ -98,10 +105,10 @@ final class VirtualFleet {
           Kind.USAGE,
           refusals
               + " of "
-              + texts.size()
+              + sites.size()
               + " sites could not train ("
               + first
-              + "): lower --sites, choose another --partition or give more text by --data");
+              + "): lower --sites, choose another --partition or give more by --data");
     }
     return plans;
   }

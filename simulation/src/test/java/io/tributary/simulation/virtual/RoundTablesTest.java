@@ -41,7 +41,7 @@ class RoundTablesTest {
 
   private RoundTables open(List<String> records, List<RoundLine> lines) throws IOException {
     return RoundTables.open(
-        directory.resolve("rounds.csv"), directory.resolve("rounds.jsonl"), records, lines);
+        false, directory.resolve("rounds.csv"), directory.resolve("rounds.jsonl"), records, lines);
   }
 
   @Test

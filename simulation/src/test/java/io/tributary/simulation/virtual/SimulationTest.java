@@ -100,7 +100,8 @@ class SimulationTest {
         line.virtualSeconds(),
         null,
         null,
-        line.modelDigest());
+        line.modelDigest(),
+        line.scores());
   }
 
   @Test
@@ -131,14 +132,15 @@ class SimulationTest {
     SimulationOptions strict =
         new SimulationOptions(
             job.with(job.seed(), job.rounds(), job.round()),
-            fitted.texts(),
+            fitted.data(),
             "texts",
             6,
             fitted.partition(),
             0.4,
             2,
             1,
-            fitted.out());
+            fitted.out(),
+            Attack.NONE);
     SimulationResult result = run(strict);
     assertThat(result.outcome()).isEqualTo("completed");
     assertThat(result.lines()).extracting(RoundLine::outcome).contains("aborted");

@@ -9,6 +9,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.NormRules;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.Stack;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
 import java.util.Set;
 
@@ -49,9 +50,11 @@ enum Twin {
     if (!(config instanceof TransformerConfig model)) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
-          config instanceof ExternalConfig
-              ? "the model is an external network, which only the programs of its sites know"
-              : "the model is recurrent, and the twins are transformers: use --format dl4j");
+          config instanceof TableConfig
+              ? "the model reads tables and has no twin: `tributary predict` uses it as it is"
+              : config instanceof ExternalConfig
+                  ? "the model is an external network, which only the programs of its sites know"
+                  : "the model is recurrent, and the twins are transformers: use --format dl4j");
     }
     if (model.stack() == Stack.ENCODER_DECODER) {
       throw refused("model.stack", model.stack(), "BERT, GPT-2 and Llama have one stack");

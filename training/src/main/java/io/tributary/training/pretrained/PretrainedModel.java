@@ -1,5 +1,6 @@
 package io.tributary.training.pretrained;
 
+import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import java.io.IOException;
@@ -12,7 +13,7 @@ import java.util.Optional;
 /** A model that came from elsewhere, in our parts and layout. */
 public final class PretrainedModel {
   /** Name of the tokenizer's file beside a model that has one. */
-  public static final String TOKENIZER_FILE = "tokenizer.json";
+  public static final String TOKENIZER_FILE = ModelDirectory.TOKENIZER_FILE;
 
   private final String source;
   private final TransformerConfig config;

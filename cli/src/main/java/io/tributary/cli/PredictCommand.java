@@ -1,0 +1,277 @@
+package io.tributary.cli;
+
+import io.tributary.cli.progress.Counted;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.Rows;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableReading;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.Word;
+import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.Objective;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.TextClassifier;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
+import io.tributary.training.tokens.TextTokenizer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.commons.csv.CSVFormat;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary predict}: a model's answers to new rows or texts. */
+@Command(
+    name = "predict",
+    description = {
+      "Answer new rows or texts with a model: the model directory is all that it needs.",
+      "The answers are a CSV file: each row as it came, then prediction, probabilities and a note."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tributary predict --model DIR --data new.csv --out answers.csv",
+      "  tributary predict --model DIR --config site.yaml --data new.csv --explain",
+      "  tributary predict --model DIR --data mails.csv --text body --threshold 0.9"
+    })
+final class PredictCommand extends Verb {
+  private static final int EXPLAINED_COLUMNS = 3;
+
+  @Option(
+      names = "--model",
+      paramLabel = "DIR",
+      required = true,
+      description = "A model directory.")
+  private Path model;
+
+  @Option(
+      names = "--data",
+      required = true,
+      description = "A CSV or JSON Lines file; it needs no label.")
+  private Path data;
+
+  @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
+  private Path out;
+
+  @Option(
+      names = "--threshold",
+      description =
+          "Of two classes, the second is the answer where its probability is above this. Default:"
+              + " 0.5.")
+  private Double threshold;
+
+  @Option(
+      names = "--explain",
+      description =
+          "Tables: name the three columns that moved each answer most, and by how much, beside the"
+              + " middle of their ranges.")
+  private boolean explain;
+
+  @Option(
+      names = "--text",
+      split = ",",
+      description = "Texts: the columns that have them. Default: as --config says, or text.")
+  private List<String> text;
+
+  @Mixin private TableOptions tables;
+
+  private final Counted shown = new Counted();
+  private List<String> classes; // null for a number
+  private int rows;
+  private int unanswered;
+
+  /** What is said of one row; without values, the note says why. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Answer(double[] values, String explanation, String note) {}
+
+  @Override
+  public Integer call() throws IOException {
+    ModelDirectory directory = new ModelDirectory(model);
+    ModelDescription description = directory.description();
+    TableConfig table = description.table();
+    Usage.require(
+        table != null || Objective.of(description.config()) == Objective.CLASSIFICATION,
+        model
+            + " holds no model of tables and no classifier of texts: `tributary generate` continues"
+            + " a text, and an external network needs its own program");
+    Usage.require(
+        table != null || !explain,
+        "--explain is for tables, but the model reads texts: leave it out");
+    Usage.require(
+        table == null || text == null,
+        "--text is for texts, but the model reads a table: leave it out");
+    classes = table != null ? table.label().classes() : description.classes();
+    if (table == null && classes == null) {
+      classes =
+          IntStream.range(0, description.textConfig().head().classes())
+              .mapToObj(Integer::toString)
+              .toList();
+    }
+    Usage.require(
+        threshold == null
+            || (threshold > 0 && threshold < 1 && classes != null && classes.size() == 2),
+        "--threshold is " + threshold + " but must be between 0 and 1, for a model of two classes");
+    float[] weights = directory.weights(description);
+    if (table != null) {
+      answerRows(table, weights, tables.read(data));
+    } else {
+      answerTexts(description.textConfig(), weights, tables.read(data));
+    }
+    LiveLine.finish();
+    if (out != null) {
+      out()
+          .printf(
+              "Answered %s of %s rows in %s%s%n",
+              rows - unanswered,
+              rows,
+              out,
+              unanswered == 0 ? "" : "; the column note says why not all");
+    }
+    return 0;
+  }
+
+  private void answerRows(TableConfig config, float[] weights, Table table) throws IOException {
+    List<Feature> features = config.features();
+    Usage.require(
+        features.stream().allMatch(feature -> feature.scale() == null),
+        model
+            + " has columns with scale: site, and only a site knows its scaling: take the model"
+            + " under finished/ in that site's home");
+    int[] all = IntStream.range(0, table.rows()).toArray();
+    TableReading reading = new TableReading(table, IntStream.of(all), features, null).understood();
+    reading
+        .problems()
+        .forEach(warning -> err().println("warning: " + OneLine.of(warning.toString())));
+    ScaledRows scaled = reading.scaled(all, features);
+    TableEngine engine = new TableEngine(config, weights);
+    float[] row = new float[features.size()];
+    write(
+        table,
+        cells -> {
+          String note = reading.note(rows);
+          if (Arrays.binarySearch(reading.usable(), rows) < 0) {
+            return new Answer(null, "", note);
+          }
+          scaled.source().read(rows, row);
+          double[] values = engine.predict(row);
+          int of = values.length <= 2 ? values.length - 1 : AnswerSums.mostProbable(values);
+          return new Answer(
+              values, explain ? explanation(features, engine.explain(row, of)) : "", note);
+        });
+  }
+
+  private static String explanation(List<Feature> features, double[] moved) {
+    return IntStream.range(0, moved.length)
+        .boxed()
+        .sorted(Comparator.comparingDouble(f -> -Math.abs(moved[f])))
+        .limit(EXPLAINED_COLUMNS)
+        .map(f -> String.format(Locale.ROOT, "%s %+.3f", features.get(f).name(), moved[f]))
+        .collect(Collectors.joining("; "));
+  }
+
+  private void answerTexts(TextModelConfig config, float[] weights, Table table)
+      throws IOException {
+    List<String> names =
+        text != null ? text : Objects.requireNonNullElse(table.source().text(), List.of("text"));
+    List<Integer> columns = names.stream().map(name -> table.column(name, "--text")).toList();
+    try (TextTokenizer tokenizer =
+            TextTokenizer.open(config, model.resolve(ModelDirectory.TOKENIZER_FILE));
+        TextClassifier classifier = new TextClassifier(config, weights, tokenizer)) {
+      write(
+          table,
+          cells -> {
+            double[] values =
+                classifier.logits(
+                    columns.stream()
+                        .map(at -> cells[at])
+                        .filter(part -> !part.isBlank())
+                        .collect(Collectors.joining("\n")));
+            if (values.length == 0) {
+              return new Answer(null, "", "no text");
+            }
+            double unused = TableEngine.softmax(values);
+            return new Answer(values, "", "");
+          });
+    }
+  }
+
+  /** Reads the file once more: a table keeps neither long texts nor the names of its rows. */
+  private void write(Table table, Function<String[], Answer> answers) throws IOException {
+    LiveLine.show(shown);
+    List<String> heads = new ArrayList<>(table.names());
+    heads.add("prediction");
+    Stream.ofNullable(classes)
+        .flatMap(List::stream)
+        .forEach(name -> heads.add("probability of " + name));
+    if (explain) {
+      heads.add(classes != null && classes.size() == 2 ? "towards " + classes.get(1) : "moved by");
+    }
+    heads.add("note");
+    NewOutput.text(
+        out,
+        out(),
+        writer -> {
+          CSVFormat csv = CSVFormat.RFC4180.builder().setRecordSeparator('\n').get();
+          Consumer<Boolean> unchanged =
+              same -> Usage.require(same, data + " has changed while it was read: try again");
+          csv.printRecord(writer, printable(heads.stream()));
+          Rows.ofTable(
+              table.source(),
+              DataLimits.standard(),
+              names ->
+                  (file, line, cells) -> {
+                    unchanged.accept(table.holds(rows, cells));
+                    csv.printRecord(
+                        writer,
+                        printable(
+                            Stream.concat(Stream.of(cells), said(answers.apply(cells)).stream())));
+                    shown.at("answers row", ++rows, table.rows());
+                  });
+          unchanged.accept(rows == table.rows());
+        });
+  }
+
+  /** A file gets cells as they came; a terminal must not obey them. */
+  private Object[] printable(Stream<String> cells) {
+    return cells.map(cell -> out == null ? OneLine.ofEach(cell) : cell).toArray();
+  }
+
+  private List<String> said(Answer answer) {
+    double[] values = answer.values();
+    List<String> cells = new ArrayList<>();
+    if (values == null || !Arrays.stream(values).allMatch(value -> Float.isFinite((float) value))) {
+      unanswered++;
+      cells.addAll(Collections.nCopies(classes == null ? 1 : 1 + classes.size(), ""));
+    } else if (classes == null) {
+      cells.add(Word.of(values[0]));
+    } else {
+      cells.add(
+          classes.get(
+              threshold == null ? AnswerSums.mostProbable(values) : values[1] > threshold ? 1 : 0));
+      Arrays.stream(values).forEach(value -> cells.add(String.format(Locale.ROOT, "%.4f", value)));
+    }
+    if (explain) {
+      cells.add(answer.explanation());
+    }
+    cells.add(answer.note());
+    return cells;
+  }
+}

@@ -1,0 +1,60 @@
+package io.tributary.cli;
+
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TextEncoding;
+import io.tributary.common.config.Kinds;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import picocli.CommandLine.Option;
+
+/** How a table is written that a command line names. */
+final class TableOptions {
+  @Option(
+      names = "--config",
+      paramLabel = "SITE.yaml",
+      description =
+          "A site's file: the table is written as its data is, with its names, words and units."
+              + " Default: as the job says.")
+  private Path config;
+
+  @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
+  private boolean decimalComma;
+
+  @Option(
+      names = "--encoding",
+      description = "Of the table: ${COMPLETION-CANDIDATES}. Default: utf-8.")
+  private TextEncoding encoding;
+
+  /** A file or a directory: JSON Lines by its ending, else CSV. */
+  DataSource source(Path path) {
+    DataSource site = config == null ? null : SiteConfig.read(config).data();
+    Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
+    boolean json =
+        DataFiles.at(path).stream().anyMatch(file -> DataFormat.at(file) == DataFormat.JSON_LINES);
+    keys.put("path", path.toString());
+    keys.put("format", json ? DataFormat.JSON_LINES : DataFormat.CSV);
+    if (json) {
+      keys.keySet().removeAll(Set.of("delimiter", "header"));
+    }
+    if (decimalComma) {
+      keys.put("decimal-comma", true);
+    }
+    if (encoding != null) {
+      keys.put("encoding", encoding);
+    }
+    return Usage.checked(() -> Kinds.create(DataSource.class, keys));
+  }
+
+  Table read(Path path) {
+    LiveLine.show("reads " + path.getFileName());
+    return Table.read(source(path), DataLimits.standard());
+  }
+}

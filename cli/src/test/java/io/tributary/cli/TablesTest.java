@@ -1,0 +1,310 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.client.AgentOptions;
+import io.tributary.client.ClientAgent;
+import io.tributary.client.SiteConfig;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.ScratchDirectory;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.CoordinatorServer;
+import io.tributary.coordinator.job.JobSummary;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** The examples as they stand, from a file to a prediction at a site, over real TLS. */
+@Timeout(300)
+class TablesTest {
+  @TempDir Path directory;
+  private final Deque<AutoCloseable> open = new ArrayDeque<>();
+  private final Map<String, BlockingQueue<Path>> finished = new HashMap<>();
+  private CoordinatorServer coordinator;
+
+  @AfterEach
+  void closeAll() throws Exception {
+    while (!open.isEmpty()) {
+      open.pop().close();
+    }
+  }
+
+  /** Runs a command; {@code ~} stands for the test's directory. */
+  private String run(int exitCode, String command) {
+    StringWriter out = new StringWriter();
+    String[] words = command.replace("~", directory + "/").split(" ", -1);
+    assertThat(
+            Main.commandLine(words)
+                .setOut(new PrintWriter(out))
+                .setErr(new PrintWriter(out))
+                .execute(words))
+        .as(out::toString)
+        .isEqualTo(exitCode);
+    return out.toString();
+  }
+
+  private JsonNode json(String command) throws IOException {
+    return new ObjectMapper()
+        .readTree(run(0, command + " --output json").lines().reduce("", (a, b) -> b));
+  }
+
+  private void copy(String example) throws IOException {
+    try (Stream<Path> files = Files.list(Path.of("../examples", example))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Files.copy(file, directory.resolve(file.getFileName()));
+      }
+    }
+  }
+
+  private void change(String file, String from, String to) throws IOException {
+    String text = Files.readString(directory.resolve(file));
+    assertThat(text).containsPattern(from);
+    Files.writeString(directory.resolve(file), text.replaceAll(from, to));
+  }
+
+  private void federate(String example) throws IOException {
+    copy(example);
+    run(0, "certs init --dir ~pki");
+    run(0, "certs issue --dir ~pki --site north");
+    run(0, "certs issue --dir ~pki --site south");
+    change("coordinator.yaml", "744.", "0");
+    serve();
+  }
+
+  private void serve() {
+    coordinator =
+        CoordinatorServer.start(CoordinatorConfig.read(directory.resolve("coordinator.yaml")));
+    open.push(coordinator);
+  }
+
+  private void start(String... sites) throws IOException {
+    for (String site : sites) {
+      change(site + ".yaml", "port: \\d+", "port: " + coordinator.port());
+      ClientAgent agent =
+          ClientAgent.open(
+              SiteConfig.read(directory.resolve(site + ".yaml")), AgentOptions.standard());
+      open.push(agent);
+      finished.put(site, new LinkedBlockingQueue<>());
+      agent.whenFinished(finished.get(site)::add);
+      agent.start();
+    }
+  }
+
+  private JobSummary train() throws Exception {
+    JobSummary summary = coordinator.run(JobSpec.read(directory.resolve("job.yaml"))).get();
+    assertThat(summary.outcome()).as(summary.reason()).isEqualTo("completed");
+    return summary;
+  }
+
+  @Test
+  void aTableBecomesAPredictionAtEverySite() throws Exception {
+    federate("patients");
+    start("north", "south");
+    JobSummary summary = train();
+    assertThat(summary.scores().auc()).isGreaterThan(0.8);
+    Path north = finished.get("north").take();
+    String answers = run(0, "predict --explain --data ~new.csv --model " + north);
+    assertThat(answers)
+        .startsWith(
+            "id,age,chest-pain,smoker,cholesterol,prediction,probability of healthy,probability of"
+                + " ill,towards ill,note\n"
+                + "invented-600,")
+        .hasLineCount(5)
+        .isEqualTo(run(0, "predict --explain --data ~new.csv --model " + summary.modelDirectory()));
+    assertThat(run(0, "predict --threshold 0.0001 --data ~new.csv --model " + north))
+        .doesNotContain(",healthy,");
+    String atSouth =
+        "predict --data ~south.csv --out ~out.csv --model " + finished.get("south").take();
+    assertThat(run(1, atSouth)).contains("did you mean AGE_YEARS?");
+    assertThat(directory.resolve("out.csv")).doesNotExist();
+    assertThat(run(0, atSouth + " --config ~south.yaml")).contains("300 of 300");
+    run(3, atSouth + " --config ~south.yaml");
+    long right =
+        Files.readAllLines(directory.resolve("out.csv")).stream()
+            .filter(line -> line.contains(",1,ill,") || line.contains(",0,healthy,"))
+            .count();
+    assertThat(run(0, "job show patients --config ~coordinator.yaml"))
+        .contains("AUC", "model of round 15", summary.scores().sentence());
+
+    change("job.yaml", "patients\nrounds: 15", "again\nrounds: 0");
+    change("job.yaml", "share: 0.2", "share: 1");
+    change(
+        "job.yaml",
+        "regression}\nlocal.*",
+        "regression, initial-weights: '" + summary.modelDigest() + "'}");
+    assertThat(train().scores().examples()).isEqualTo(600);
+    assertThat(
+            json("job show again --config ~coordinator.yaml")
+                .at("/status/history/0/heldOut/sites/1/scores/accuracy")
+                .asDouble())
+        .isEqualTo(right / 300.0);
+  }
+
+  @Test
+  void aSiteWithBadDataRefusesAndTheOtherGoesOnAsInASimulation() throws Exception {
+    federate("patients");
+    change("south.csv", "(invented-301;\\d+;)\\w+", "$1secret");
+    change("south.yaml", "AGE_YEARS", "AGE_YEAR");
+    change("job.yaml", "cohort: 2", "cohort: 2, quorum: 1");
+    start("north", "south");
+    assertThat(train().modelDigest())
+        .isEqualTo(
+            json("simulate --job ~job.yaml --data ~north.csv --partition by-file")
+                .path("modelDigest")
+                .asText());
+    assertThat(run(0, "job check --config ~coordinator.yaml --job ~job.yaml"))
+        .containsPattern("north +yes +300")
+        .containsPattern("south +no +below 10 +age +chest-pain \\(below 10\\)")
+        .doesNotContain("secret", "AGE_");
+    assertThat(run(3, "client data --config ~south.yaml --job ~job.yaml"))
+        .contains("south.csv line 3", "secret", "age: {name: AGE_YEARS}");
+    closeAll();
+    assertThat(directory.resolve("south-home/finished")).doesNotExist();
+  }
+
+  @Test
+  void theBestModelComesHomeAlsoLaterButNeverADamagedOne() throws Exception {
+    federate("patients");
+    change("job.yaml", "rounds: 15", "rounds: 50\nkeep: best\nstop-after: 3");
+    change("job.yaml", "logistic-regression", "mlp, width: 300");
+    change("job.yaml", "0.05, .*20", "0.005, steps: 10");
+    change("job.yaml", "range: .20, 90.", "scale: site");
+    start("north", "south");
+    JobSummary summary = train();
+    Path home = finished.get("north").take();
+    ModelDescription kept = new ModelDirectory(home).description();
+    assertThat(kept.round()).isEqualTo(summary.rounds() - 3);
+    assertThat(kept.digest())
+        .isEqualTo(summary.modelDigest())
+        .isEqualTo(
+            json("job show patients --config ~coordinator.yaml").at("/job/modelDigest").asText());
+    String answers = run(0, "predict --data ~new.csv --model " + home);
+    assertThat(run(2, "predict --data ~new.csv --model " + summary.modelDirectory()))
+        .contains("scale: site");
+    closeAll();
+    ScratchDirectory.deleteTree(home);
+    ScratchDirectory.deleteTree(directory.resolve("north-home/models"));
+
+    Path weights = new ModelDirectory(Path.of(summary.modelDirectory())).weightsFile(kept.digest());
+    byte[] bytes = Files.readAllBytes(weights);
+    bytes[300_000] ^= 1;
+    Files.write(weights, bytes);
+    BlockingQueue<String> said = new LinkedBlockingQueue<>();
+    var logger =
+        (ch.qos.logback.classic.Logger)
+            LoggerFactory.getLogger("io.tributary.client.FinishedModels");
+    AppenderBase<ILoggingEvent> ear =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            said.add(event.getFormattedMessage());
+          }
+        };
+    ear.start();
+    logger.addAppender(ear);
+    open.push(() -> logger.detachAppender(ear));
+    serve();
+    start("north");
+    assertThat(said.take()).contains("not those that the signed log names");
+    assertThat(home).isEmptyDirectory();
+    closeAll();
+
+    bytes[300_000] ^= 1;
+    Files.write(weights, bytes);
+    serve();
+    start("north");
+    assertThat(run(0, "predict --data ~new.csv --model " + finished.get("north").take()))
+        .isEqualTo(answers);
+    run(0, "log verify --config ~coordinator.yaml");
+  }
+
+  @Test
+  void textsGoTheSameWay() throws Exception {
+    federate("messages");
+    start("north", "south");
+    assertThat(train().scores().auc()).isGreaterThan(0.9);
+    assertThat(run(0, "predict --data ~new.csv --model " + finished.get("south").take()))
+        .contains("probability of bill", "appointment,visit,", "$140,bill,");
+  }
+
+  @Test
+  void aDraftedJobRunsAsItStandsForClassesAndForNumbers() throws Exception {
+    copy("patients");
+    run(0, "job new --from ~north.csv --label disease --out ~a.yaml");
+    assertThat(directory.resolve("a.yaml"))
+        .content()
+        .contains(
+            "# left out: id", "{name: age, kind: number, range: [20, 90]}", "values: [no, yes]")
+        .doesNotContain("invented");
+    JsonNode natural =
+        json(
+            "simulate --job ~a.yaml --data ~north.csv --site-column chest-pain --cohort 3 --rounds"
+                + " 4 --test ~north.csv");
+    assertThat(natural.path("sites").asInt()).isEqualTo(3);
+    assertThat(natural.at("/testScores/examples").asInt()).isEqualTo(300);
+    assertThat(natural.at("/testScores/auc").asDouble()).isGreaterThan(0.8);
+    run(0, "job new --from ~north.csv --label age --sites 4 --out ~b.yaml");
+    assertThat(
+            json("simulate --job ~b.yaml --data ~north.csv --sites 4 --partition dirichlet:100"
+                    + " --rounds 4 --test ~north.csv")
+                .at("/testScores/r2")
+                .asDouble())
+        .isGreaterThan(0.1);
+    assertThat(run(2, "job new --from ~north.csv --label desease"))
+        .contains("did you mean disease?");
+  }
+
+  @Test
+  void aNetworkOfOnesOwnIsSimulated() throws Exception {
+    copy("iris");
+    JsonNode result =
+        json(
+            "simulate --job ~job.yaml --data ~north.csv --sites 2 --rounds 3 --network ~iris.json");
+    assertThat(result.path("finalLoss").asDouble())
+        .isLessThan(result.path("initialLoss").asDouble() / 2);
+  }
+
+  @Test
+  @Tag("slow")
+  void fourHospitalsTogetherAreAsGoodAsAllRowsInOnePlace() throws Exception {
+    Path hearts = HeartsDemoIT.hearts();
+    copy("hearts");
+    Files.createDirectory(directory.resolve("data"));
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(hearts, "*.data")) {
+      for (Path file : files) {
+        Files.copy(file, directory.resolve("data").resolve(file.getFileName()));
+      }
+    }
+    double federation = 0;
+    double pooled = 0;
+    for (int seed = 1; seed <= 20; seed++) {
+      String simulate = "simulate --job ~job.yaml --config ~site.yaml --data ~data --seed " + seed;
+      federation += json(simulate + " --partition by-file").at("/scores/auc").asDouble() / 20;
+      pooled += json(simulate + " --sites 1").at("/scores/auc").asDouble() / 20;
+    }
+    System.out.println("AUC over 20 splits: federation " + federation + ", pooled " + pooled);
+    assertThat(federation).isGreaterThanOrEqualTo(0.86).isGreaterThanOrEqualTo(pooled - 0.01);
+  }
+}

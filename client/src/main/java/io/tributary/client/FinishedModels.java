@@ -1,0 +1,207 @@
+package io.tributary.client;
+
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.Digest;
+import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.FinishedModel;
+import io.tributary.common.wire.v1.LogEntries;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the finished model of every completed job in which this site took part into its home, as a
+ * model directory {@code finished/RUN}.
+ *
+ * <pre>
+ * Farewell ───────────────────► wanted ─► (log entry is here) ─┬─► from the cache ─┬─► checked ─► kept
+ * "completed", on connecting ─► ModelRequest ─┘                └─► piece by piece ─┘
+ * </pre>
+ *
+ * <p>Job and weights must have the digests that the signed log names. The description is written
+ * last: a directory without one is made anew on the next connection. Confined to the agent's
+ * thread.
+ */
+final class FinishedModels {
+  private static final Logger LOG = LoggerFactory.getLogger(FinishedModels.class);
+
+  /** Most models that are on their way at once. */
+  private static final int MAX_WANTED = 16;
+
+  /** A model on its way. */
+  private static final class Wanted {
+    private FinishedModel model; // null until the coordinator has named it
+    private JobSpec job;
+    private String digest; // null until the log's entry is here
+    private long bytes;
+  }
+
+  private final SiteHome home;
+  private final SiteLog log;
+  private final SitePolicy policy;
+  private final LocalTrainer trainer;
+  private final Map<String, Wanted> wanted = new LinkedHashMap<>();
+  private volatile Consumer<Path> audience = directory -> {};
+
+  FinishedModels(SiteHome home, SiteLog log, SitePolicy policy, LocalTrainer trainer) {
+    this.home = home;
+    this.log = log;
+    this.policy = policy;
+    this.trainer = trainer;
+  }
+
+  /** Names who is given the directory of each model that has come. */
+  void whenKept(Consumer<Path> other) {
+    audience = other;
+  }
+
+  /** Whether a model is on its way. */
+  boolean isOwed() {
+    return !wanted.isEmpty();
+  }
+
+  /** A connection has opened: what was asked on another one is not answered any more. */
+  void connected() {
+    wanted.clear();
+  }
+
+  private ModelDirectory directory(String run) {
+    return new ModelDirectory(home.finished().resolve(run));
+  }
+
+  private boolean lacks(String run) {
+    return TaskId.isRunId(run)
+        && !wanted.containsKey(run)
+        && wanted.size() < MAX_WANTED
+        && !Files.exists(directory(run).path().resolve(ModelDirectory.DESCRIPTION_FILE));
+  }
+
+  private boolean hasTrained(String run) {
+    return Files.exists(home.receipts().resolve(run));
+  }
+
+  /** A job has just been completed. */
+  void completed(FinishedModel model, Consumer<Envelope> send) {
+    if (lacks(model.getRunId())) {
+      wanted.put(model.getRunId(), new Wanted());
+      received(model, send);
+    }
+  }
+
+  /** Entries have been added to a job's log. */
+  void logged(LogEntries entries, Consumer<Envelope> send) {
+    String run = entries.getRunId();
+    Wanted known = wanted.get(run);
+    if (entries.getCompleted() && lacks(run) && hasTrained(run)) {
+      wanted.put(run, new Wanted());
+      send.accept(ClientMessages.modelRequest(run, 0));
+    } else if (known != null && known.model != null && known.digest == null) {
+      received(known.model, send);
+    }
+  }
+
+  /** The coordinator names a model, or sends a piece of it. */
+  void received(FinishedModel message, Consumer<Envelope> send) {
+    String run = message.getRunId();
+    Wanted known = wanted.get(run);
+    try {
+      if (known != null
+          && message.getOffset() == known.bytes
+          && advance(run, known, message, send)) {
+        wanted.remove(run);
+      }
+    } catch (IOException | UserErrorException | TaskRefusedException e) {
+      wanted.remove(run);
+      LOG.error(
+          "run={} the finished model is not kept: {}. It is asked for again on the next connection",
+          run,
+          OneLine.of(e));
+    }
+  }
+
+  /** Does what can be done now, and says whether that was all. */
+  private boolean advance(String run, Wanted known, FinishedModel message, Consumer<Envelope> send)
+      throws IOException {
+    ModelDirectory directory = directory(run);
+    Path unsealed = directory.unsealedFile("new");
+    if (known.digest == null) {
+      known.model = message;
+      if (log.hasForked(run)) {
+        throw new IOException("the coordinator has signed two histories");
+      }
+      if (message.getRound() >= log.next(run)) {
+        return false;
+      }
+      LogEntry entry = log.entry(run, message.getRound());
+      byte[] jobJson = message.getJobJson().toByteArray();
+      if (!entry.jobDigest().equals(Digest.sha256(jobJson))) {
+        throw new IOException("its job is not the one that the signed log names");
+      }
+      known.job = JobSpec.fromJson(jobJson);
+      known.digest = entry.resultDigest().hex();
+      Optional<Path> cached = ModelCache.find(home.models(), known.digest);
+      if (policy.objectionToModel(known.job).isPresent()
+          || (cached.isEmpty() && !hasTrained(run))) {
+        return true; // this site had no part in it
+      }
+      DurableFiles.createOwnerOnlyDirectories(home.finished());
+      SiteHome.requireRoom(home.finished(), "models", "*");
+      DurableFiles.createOwnerOnlyDirectories(directory.path());
+      directory.keepOnly(Set.of());
+      try (OutputStream out = Files.newOutputStream(unsealed)) {
+        known.bytes = cached.isPresent() ? Files.copy(cached.get(), out) : 0;
+      }
+    } else if (message.getPiece().isEmpty()) {
+      throw new IOException("the coordinator cannot read it");
+    }
+    long total = SitePolicy.modelBytes(known.job);
+    if (known.bytes < total) {
+      try (FileChannel file = FileChannel.open(unsealed, StandardOpenOption.WRITE)) {
+        message.getPiece().writeTo(Channels.newOutputStream(file.position(known.bytes)));
+      }
+      known.bytes += message.getPiece().size();
+    }
+    if (known.bytes < total) {
+      send.accept(ClientMessages.modelRequest(run, known.bytes));
+      return false;
+    }
+    if (!directory.seal(unsealed, total / Float.BYTES).equals(known.digest)) {
+      directory.keepOnly(Set.of());
+      throw new IOException("its weights are not those that the signed log names");
+    }
+    directory.describe(
+        ModelDescription.of(
+                known.job.name(),
+                known.model.getRound(),
+                known.digest,
+                trainer.equip(known.job, directory.path()))
+            .naming(known.job.data().classes()));
+    LOG.info(
+        "run={} the finished model is kept: that of round {}, as the signed log has it",
+        run,
+        known.model.getRound());
+    audience.accept(directory.path());
+    return true;
+  }
+}

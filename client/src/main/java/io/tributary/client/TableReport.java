@@ -1,0 +1,145 @@
+package io.tributary.client;
+
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Severity;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableExamples;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.common.config.Word;
+import io.tributary.common.job.JobSpec;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+
+/**
+ * What a site's table holds and what a job would make of it, for the site's own eyes: the content
+ * of {@code tributary client data}. Nothing is sent.
+ *
+ * @param job its name; null without a job, as are the next two
+ * @param problems the worst first
+ * @param proposals entries of {@code data.columns} that would mend them
+ */
+public record TableReport(
+    String path,
+    int rows,
+    List<Column> columns,
+    String job,
+    Integer trainingRows,
+    Integer heldOutRows,
+    List<DataProblem> problems,
+    List<String> proposals) {
+  private static final int SHOWN_VALUES = 12;
+
+  /**
+   * One column as it stands in the file.
+   *
+   * @param least of its numbers; null if it has none
+   * @param words cells that are neither a gap nor a number
+   * @param values with their counts; null if there are many
+   */
+  public record Column(
+      String name, long gaps, Float least, Float most, long words, Map<String, Long> values) {}
+
+  /**
+   * Reads a site's table and looks at it.
+   *
+   * @param job null for none
+   */
+  public static TableReport of(SiteConfig site, JobSpec job) {
+    Table table = Table.read(site.data(), DataLimits.standard());
+    List<Column> columns = new ArrayList<>();
+    for (Table.Column column : table.columns()) {
+      DoubleSummaryStatistics numbers = column.numbers();
+      boolean any = numbers.getCount() > 0;
+      Map<String, Long> values = column.values();
+      columns.add(
+          new Column(
+              column.name(),
+              column.gaps(),
+              any ? (float) numbers.getMin() : null,
+              any ? (float) numbers.getMax() : null,
+              table.rows() - column.gaps() - numbers.getCount(),
+              column.complete() && values.size() <= SHOWN_VALUES ? values : null));
+    }
+    List<DataProblem> problems = new ArrayList<>();
+    TableExamples examples = null;
+    if (job != null) {
+      SiteData data = new SiteData(table, null);
+      boolean oneClass = site.policy().oneClass();
+      examples = job.data().features() == null ? null : data.examples(job, oneClass, problems::add);
+      String refusal =
+          TaskAdmission.check(
+                  job,
+                  site.policy(),
+                  site.training(),
+                  new ModelTrainer(null, data).acceptingOneClass(oneClass))
+              .refusal();
+      if (refusal != null
+          && problems.stream().allMatch(problem -> problem.severity() == Severity.WARNING)) {
+        problems.add(new DataProblem(Severity.REFUSED, site.data().path(), null, refusal));
+      }
+      problems.sort(Comparator.comparing(DataProblem::severity).reversed());
+    }
+    return new TableReport(
+        site.data().path(),
+        table.rows(),
+        columns,
+        job == null ? null : job.name(),
+        examples == null ? null : examples.training().count(),
+        examples == null ? null : examples.heldOut().count(),
+        problems,
+        examples == null ? List.of() : examples.reading().proposals());
+  }
+
+  /** The worst that was found, or null if nothing was. */
+  public Severity worst() {
+    return problems.isEmpty() ? null : problems.get(0).severity();
+  }
+
+  /** The report for people; several lines, the last one ended. */
+  public String text() {
+    StringBuilder out = new StringBuilder();
+    DataReport.line(out, "Table in %s: %,d rows", path, rows);
+    DataReport.line(out.append('\n'), "  %-24s %9s  %s", "column", "gaps", "holds");
+    for (Column column : columns) {
+      StringJoiner holds = new StringJoiner(", ");
+      if (column.values() != null) {
+        column.values().forEach((value, count) -> holds.add(value + " (" + count + ")"));
+      } else {
+        if (column.least() != null) {
+          holds.add("numbers from " + Word.of(column.least()) + " to " + Word.of(column.most()));
+        }
+        if (column.words() > 0) {
+          holds.add(column.words() + " texts");
+        }
+      }
+      DataReport.line(out, "  %-24s %,9d  %s", column.name(), column.gaps(), holds);
+    }
+    if (trainingRows != null) {
+      DataReport.line(
+          out.append('\n'),
+          "For job %s: %,d rows to train on, %,d held out",
+          job,
+          trainingRows,
+          heldOutRows);
+    }
+    DataReport.line(out.append('\n'), problems.isEmpty() ? "No problems were found." : "Problems");
+    problems.forEach(problem -> DataReport.line(out, "  %s: %s", problem.severity(), problem));
+    if (!proposals.isEmpty()) {
+      out.append(
+              "\n"
+                  + "For the site's file. These are guesses: check them, fill in COLUMN, VALUE and"
+                  + " FACTOR,\n")
+          .append("keep the other entries that you have, and ask again.\n\ndata:\n");
+      DataReport.line(out, "  path: %s", Word.yaml(path));
+      out.append("  columns:\n");
+      proposals.forEach(entry -> DataReport.line(out, "    %s", entry));
+    }
+    return out.toString();
+  }
+}

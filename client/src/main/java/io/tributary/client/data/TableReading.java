@@ -1,0 +1,476 @@
+package io.tributary.client.data;
+
+import io.tributary.client.data.DataProblem.Severity;
+import io.tributary.common.config.ClosestName;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.Word;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.Label;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.training.table.ScaledRows;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A table as a job reads it: columns found under their names here, units converted, words turned
+ * into categories, gaps filled; and all that stands against that. Immutable.
+ */
+public final class TableReading {
+  /** What a cell becomes if its row is left out. */
+  private static final float DROPPED = Float.NaN;
+
+  /** What a cell becomes if the job cannot read it. */
+  private static final float UNKNOWN = Float.POSITIVE_INFINITY;
+
+  private static final int MAX_NAMED_VALUES = 20;
+
+  private final Table table;
+  private final Field[] fields;
+  private final int[] usable;
+
+  /** One of the job's columns in this table. */
+  private final class Field {
+    private final Feature feature;
+    private final DataSource.Column here;
+    private final int column; // −1 unless there is exactly one
+    private final boolean isLabel;
+    private final boolean plain; // a number that needs no conversion
+    private final double factor;
+    private final double offset;
+    private final float gap;
+    private final float[] gapNumbers;
+    private final float[] byWord;
+    private final Map<Integer, Integer> unknownCells =
+        new LinkedHashMap<>(); // with their first rows
+    private long unknown;
+    private long dropped;
+    private long numbers;
+    private long outside;
+    private int firstOutside;
+
+    Field(Feature feature, boolean isLabel) {
+      this.feature = feature;
+      this.isLabel = isLabel;
+      here = table.source().column(feature.name(), isLabel);
+      factor = here.factor();
+      offset = here.offset();
+      List<String> names = table.names();
+      column = Collections.frequency(names, here.name()) == 1 ? names.indexOf(here.name()) : -1;
+      gap =
+          feature.gap() == null
+              ? DROPPED
+              : feature.categorical()
+                  ? (float) feature.values().indexOf(feature.gap())
+                  : Float.parseFloat(feature.gap());
+      gapNumbers = new float[here.gaps().size()];
+      plain = !feature.categorical() && factor == 1 && offset == 0 && gapNumbers.length == 0;
+      for (int i = 0; i < gapNumbers.length; i++) {
+        gapNumbers[i] = table.number(here.gaps().get(i));
+      }
+      Map<String, Integer> indices = new HashMap<>();
+      Map<String, String> renamed = new HashMap<>();
+      for (int i = 0; feature.categorical() && i < feature.values().size(); i++) {
+        indices.put(feature.values().get(i), i);
+        indices.putIfAbsent(Table.key(feature.values().get(i)), i);
+      }
+      here.values().forEach((own, name) -> renamed.put(Table.key(own), name));
+      List<String> words = column < 0 ? List.of() : table.columns().get(column).words();
+      byWord = new float[words.size()];
+      for (int i = 0; i < byWord.length; i++) {
+        String word =
+            renamed.isEmpty()
+                ? words.get(i)
+                : renamed.getOrDefault(Table.key(words.get(i)), words.get(i));
+        Integer index =
+            indices.isEmpty() ? null : indices.getOrDefault(word, indices.get(Table.key(word)));
+        if (here.gaps().contains(word) || (index == null && Table.isGap(word))) {
+          byWord[i] = DROPPED;
+        } else {
+          byWord[i] =
+              index == null
+                  ? converted(Float.intBitsToFloat(Table.unspelled(table.number(word))))
+                  : index.floatValue();
+        }
+      }
+    }
+
+    private float converted(float number) {
+      if (plain) {
+        return number;
+      }
+      for (float meansGap : gapNumbers) {
+        if (number == meansGap) {
+          return DROPPED;
+        }
+      }
+      double value = number * factor + offset;
+      return Math.abs(value) <= Feature.MAX_NUMBER && !feature.categorical()
+          ? (float) value
+          : UNKNOWN;
+    }
+
+    /** A number in the job's unit or a category's index; a gap is not filled yet. */
+    float value(int[] cells) {
+      int word = Table.wordOf(cells[column]);
+      return word < 0 ? converted(Float.intBitsToFloat(cells[column])) : byWord[word];
+    }
+
+    /** Counts what a row has here, and says whether that can be used. */
+    boolean count(int row, int[] cells) {
+      if (column < 0) {
+        return false;
+      }
+      float value = value(cells);
+      if (value == UNKNOWN) {
+        unknown++;
+        if (unknownCells.size() < MAX_NAMED_VALUES) {
+          unknownCells.putIfAbsent(cells[column], row);
+        }
+        return false;
+      }
+      if (Float.isNaN(value)) {
+        dropped += Float.isNaN(gap) ? 1 : 0;
+        return !Float.isNaN(gap);
+      }
+      numbers++;
+      if (isOutside(feature, value) && outside++ == 0) {
+        firstOutside = row;
+      }
+      return true;
+    }
+
+    boolean hasOtherUnit() {
+      return 2 * outside > numbers;
+    }
+
+    /** The name here that is probably meant. */
+    Optional<String> meant() {
+      List<String> free = new ArrayList<>(table.names());
+      Arrays.stream(fields).forEach(field -> free.remove(field.here.name()));
+      return like(here.name(), free);
+    }
+
+    List<String> unknownWords() {
+      return unknownCells.values().stream().map(table.texts(column)::apply).toList();
+    }
+
+    void addProblems(List<DataProblem> problems) {
+      if (column < 0) {
+        String why =
+            table.names().contains(here.name())
+                ? "two columns are called " + here.name() + ": rename one"
+                : "there is no column %s: %s Say what the job's %s is called here by data.columns in the site's file"
+                    .formatted(
+                        here.name(),
+                        meant()
+                            .map(name -> "did you mean " + name + "?")
+                            .orElse("the columns are " + Rows.shown(table.names()) + "."),
+                        feature.name());
+        problems.add(new DataProblem(Severity.REFUSED, table.source().path(), null, why));
+      }
+      if (unknown > 0) {
+        List<String> words = unknownWords();
+        String remedy =
+            feature.categorical()
+                ? "none of the job's %s (%s): mend the rows, or map them by data.columns.%s.values in the site's file"
+                    .formatted(
+                        isLabel ? "classes" : "values",
+                        Rows.shown(feature.values()),
+                        feature.name())
+                : words.get(0).matches("-?[0-9]+,[0-9]+")
+                    ? "no number: if the comma stands before decimals, state decimal-comma: true"
+                        + " under data in the site's file, or give --decimal-comma"
+                    : "no number: mend the rows, or list what means a gap as data.columns.%s.gaps in the site's file"
+                        .formatted(feature.name());
+        problems.add(
+            at(
+                Severity.REFUSED,
+                unknownCells.values().iterator().next(),
+                "%s has \"%s\" (rows: %s), which is %s"
+                    .formatted(here.name(), String.join("\", \"", words), unknown, remedy)));
+      }
+      if (outside > 0) {
+        problems.add(
+            at(
+                Severity.WARNING,
+                firstOutside,
+                "%s is %s, and %s of its %s numbers are outside of the job's %s: %s"
+                    .formatted(
+                        here.name(),
+                        table.texts(column).apply(firstOutside),
+                        outside,
+                        numbers,
+                        feature.range() == null
+                            ? "mean ± 4 deviations"
+                            : "range " + feature.range(),
+                        hasOtherUnit()
+                            ? "is it in another unit? Then state data.columns."
+                                + feature.name()
+                                + ".factor in the site's file"
+                            : "they are used as they are")));
+      }
+      if (dropped > 0) {
+        problems.add(
+            new DataProblem(
+                Severity.WARNING,
+                table.source().path(),
+                null,
+                "rows with a gap in %s are left out: %s%s"
+                    .formatted(
+                        here.name(),
+                        dropped,
+                        isLabel
+                            ? ""
+                            : ". To keep them, the job states a gap for " + feature.name())));
+      }
+    }
+
+    /** Its entry of {@code data.columns} with what would mend it; capitals are to be filled in. */
+    String proposal() {
+      String name = column < 0 ? meant().orElse("COLUMN") : here.name();
+      Map<String, String> values = new TreeMap<>(here.values());
+      List<String> gaps = new ArrayList<>(here.gaps());
+      for (String word : unknown == 0 ? List.<String>of() : unknownWords()) {
+        if (feature.categorical()) {
+          values.put(word, like(word, feature.values()).orElse("VALUE"));
+        } else if (!word.matches(".*[0-9].*")) {
+          gaps.add(word);
+        }
+      }
+      StringJoiner keys =
+          new StringJoiner(", ", Word.yaml(feature.name()) + ": {", "}")
+              .add("name: " + Word.yaml(name));
+      if (hasOtherUnit() || factor != 1) {
+        keys.add("factor: " + (hasOtherUnit() ? "FACTOR" : Word.of(factor)));
+      }
+      if (offset != 0) {
+        keys.add("offset: " + Word.of(offset));
+      }
+      if (!values.isEmpty()) {
+        keys.add(
+            values.keySet().stream()
+                .map(own -> Word.yaml(own) + ": " + Word.yaml(values.get(own)))
+                .collect(Collectors.joining(", ", "values: {", "}")));
+      }
+      if (!gaps.isEmpty()) {
+        keys.add("gaps: " + gaps.stream().map(Word::yaml).toList());
+      }
+      return keys.toString();
+    }
+  }
+
+  /**
+   * Looks at some rows of a table.
+   *
+   * @param label null where rows need none
+   */
+  public TableReading(Table table, IntStream rows, List<Feature> features, Label label) {
+    this.table = table;
+    this.fields =
+        Stream.concat(
+                features.stream().map(feature -> new Field(feature, false)),
+                Stream.ofNullable(label).map(known -> new Field(known.column(), true)))
+            .toArray(Field[]::new);
+    this.usable = rows.filter(this::count).toArray();
+  }
+
+  private boolean count(int row) {
+    int[] cells = table.cells(row);
+    boolean all = true;
+    for (Field field : fields) {
+      all &= field.count(row, cells);
+    }
+    return all;
+  }
+
+  /** Whether the job does not expect a number: beyond its range, or four deviations. */
+  private static boolean isOutside(Feature feature, float value) {
+    if (feature.range() != null) {
+      return value < feature.range().get(0).floatValue()
+          || value > feature.range().get(1).floatValue();
+    }
+    return feature.mean() != null && Math.abs(value - feature.mean()) > 4 * feature.deviation();
+  }
+
+  /** A known name with a typing error, or the only one that begins the same. */
+  private static Optional<String> like(String word, List<String> known) {
+    List<String> begun =
+        known.stream()
+            .filter(
+                name ->
+                    !name.isEmpty()
+                        && name.regionMatches(
+                            true, 0, word, 0, Math.min(name.length(), word.length())))
+            .toList();
+    if (word.matches("[-0-9.,]*")) {
+      return Optional.empty(); // a code that is nearly another one means something else
+    }
+    return begun.size() == 1
+        ? Optional.of(begun.get(0))
+        : ClosestName.of(word, known).filter(name -> word.length() > 2);
+  }
+
+  private DataProblem at(Severity severity, int row, String message) {
+    return new DataProblem(severity, table.file(row).toString(), table.line(row), message);
+  }
+
+  /** The rows that the job can use, ascending; never to be changed. */
+  public int[] usable() {
+    return usable;
+  }
+
+  /**
+   * Writes a row's numbers in the job's units and its categories' indices; NaN for a gap that is
+   * not filled.
+   */
+  public void read(int row, float[] into) {
+    convert(table.cells(row), into);
+  }
+
+  private void convert(int[] cells, float[] into) {
+    for (int f = 0; f < fields.length; f++) {
+      float value = fields[f].value(cells);
+      into[f] = Float.isNaN(value) ? fields[f].gap : value;
+    }
+  }
+
+  /** Some usable rows, scaled as these features say, and the label as the job does. */
+  public ScaledRows scaled(int[] rows, List<Feature> features) {
+    float[] centres = new float[fields.length];
+    float[] factors = new float[fields.length];
+    for (int f = 0; f < fields.length; f++) {
+      Feature feature = f < features.size() ? features.get(f) : fields[f].feature;
+      centres[f] = (float) feature.centre();
+      factors[f] = (float) (1 / feature.spread());
+    }
+    return new ScaledRows(
+        rows.length,
+        new ScaledRows.Source() {
+          @Override
+          public void read(int row, float[] into) {
+            scale(table.cells(rows[row]), into);
+          }
+
+          /** Fetches all rows first: their waits for the memory then overlap. */
+          @Override
+          public void read(int[] batch, float[][] into) {
+            int[] places = new int[batch.length];
+            int[][] cells = new int[batch.length][];
+            for (int r = 0; r < batch.length; r++) {
+              places[r] = rows[batch[r]];
+            }
+            for (int r = 0; r < batch.length; r++) {
+              cells[r] = table.cells(places[r]);
+            }
+            for (int r = 0; r < batch.length; r++) {
+              scale(cells[r], into[r]);
+            }
+          }
+
+          private void scale(int[] cells, float[] into) {
+            convert(cells, into);
+            for (int f = 0; f < centres.length; f++) {
+              into[f] = (into[f] - centres[f]) * factors[f];
+            }
+          }
+        });
+  }
+
+  /** What is unusual in one row, for whoever reads a prediction; empty if nothing is. */
+  public String note(int row) {
+    int[] cells = table.cells(row);
+    StringJoiner note = new StringJoiner("; ");
+    for (Field field : fields) {
+      float value = field.value(cells);
+      String name = field.here.name();
+      if (Float.isNaN(value)) {
+        note.add(
+            name
+                + " is missing: "
+                + (field.feature.gap() == null
+                    ? "no answer without it"
+                    : "taken as " + field.feature.gap()));
+      } else if (isOutside(field.feature, value)) {
+        note.add(name + " is outside of the model's range");
+      }
+    }
+    return note.toString();
+  }
+
+  /** All findings, for the site's own eyes. */
+  public List<DataProblem> problems() {
+    List<DataProblem> problems = new ArrayList<>();
+    Arrays.stream(fields).forEach(field -> field.addProblems(problems));
+    return problems;
+  }
+
+  /**
+   * Checks that every row is understood.
+   *
+   * @throws UserErrorException with a line for each column that is not
+   */
+  public TableReading understood() {
+    String all =
+        problems().stream()
+            .filter(problem -> problem.severity() != Severity.WARNING)
+            .map(problem -> OneLine.of(problem.toString(), Integer.MAX_VALUE))
+            .collect(Collectors.joining("\n"));
+    if (!all.isEmpty()) {
+      throw Rows.failed(all, null);
+    }
+    return this;
+  }
+
+  /** Entries of {@code data.columns} for the columns that need one. */
+  public List<String> proposals() {
+    return Arrays.stream(fields)
+        .filter(field -> field.column < 0 || field.unknown > 0 || field.hasOtherUnit())
+        .map(Field::proposal)
+        .toList();
+  }
+
+  /** What a coordinator may hear of it: the job's own names, and counts. */
+  SiteCheck check() {
+    List<String> missing = new ArrayList<>();
+    List<String> units = new ArrayList<>();
+    Map<String, Long> unknown = new TreeMap<>();
+    for (Field field : fields) {
+      if (field.column < 0) {
+        missing.add(field.feature.name());
+      }
+      if (field.unknown > 0) {
+        unknown.put(field.feature.name(), field.unknown);
+      }
+      if (field.hasOtherUnit() && field.outside >= SiteCheck.LEAST_COUNT) {
+        units.add(field.feature.name());
+      }
+    }
+    String refusal =
+        !missing.isEmpty()
+            ? "has no column for " + Rows.shown(missing)
+            : unknown.isEmpty()
+                ? null
+                : "has values that the job does not know in " + Rows.shown(unknown.keySet());
+    return new SiteCheck(
+        (long) usable.length,
+        missing,
+        unknown,
+        units,
+        refusal == null
+            ? null
+            : "this site's table "
+                + refusal
+                + ": `tributary client data` at the site says what to do");
+  }
+}

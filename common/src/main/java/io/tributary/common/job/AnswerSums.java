@@ -1,0 +1,227 @@
+package io.tributary.common.job;
+
+import io.tributary.common.config.Checks;
+import java.math.BigDecimal;
+import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * What a model answered, as counts and sums: those of several sites add up exactly to those of all
+ * their examples, in any order. {@link Scores} follow from them.
+ *
+ * @param counts of a classifier, for each class: its examples, how often it was the answer, how
+ *     often rightly. Then for each class that has an AUC (of two the second alone): the examples of
+ *     the other classes and then its own, by the probability that the model gave it, in {@link
+ *     #STEPS} steps
+ * @param sums of a regression, in scaled units: of the squared errors, the labels, the squared
+ *     labels
+ */
+public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
+  /** Of a model that is evaluated by its loss alone. */
+  public static final AnswerSums NONE = new AnswerSums(List.of(), List.of());
+
+  /** Steps in which probabilities are counted. */
+  public static final int STEPS = 100;
+
+  /** With more classes a report would be long: they get no AUC. */
+  private static final int MAX_RANKED_CLASSES = 100;
+
+  private static final double MAX_SUM = 1e100;
+
+  /** Copies the lists. */
+  public AnswerSums {
+    counts = List.copyOf(counts);
+    sums = List.copyOf(sums);
+  }
+
+  /**
+   * The numbers of a report.
+   *
+   * @throws IllegalArgumentException if a sum is no number
+   */
+  public static AnswerSums of(List<Long> counts, List<Double> sums) {
+    Checks.range("the number of answer_sums", sums.size(), 0, 3);
+    sums.forEach(sum -> Checks.range("a sum of answers", sum, -MAX_SUM, MAX_SUM));
+    return new AnswerSums(counts, sums.stream().map(BigDecimal::new).toList());
+  }
+
+  /** Counts a classifier's answers. */
+  public static final class Counter {
+    private final long[] counts;
+
+    /** No answer yet. */
+    public Counter(int classes) {
+      counts = new long[length(classes)];
+    }
+
+    /** Adds one example of a class, with the probability that the model gave each class. */
+    public void add(int label, double[] probabilities) {
+      int classes = probabilities.length;
+      int answer = mostProbable(probabilities);
+      counts[3 * label]++;
+      counts[3 * answer + 1]++;
+      counts[3 * label + 2] += answer == label ? 1 : 0;
+      for (int c = firstRanked(classes); c < classes; c++) {
+        int step = Math.min(STEPS - 1, (int) (probabilities[c] * STEPS));
+        counts[histogram(classes, c) + (c == label ? STEPS : 0) + step]++;
+      }
+    }
+
+    /** All that was added. */
+    public AnswerSums sums() {
+      return new AnswerSums(Arrays.stream(counts).boxed().toList(), List.of());
+    }
+  }
+
+  /** The first of the most probable classes. */
+  public static int mostProbable(double[] probabilities) {
+    int answer = 0;
+    for (int c = 1; c < probabilities.length; c++) {
+      answer = probabilities[c] > probabilities[answer] ? c : answer;
+    }
+    return answer;
+  }
+
+  private static int firstRanked(int classes) {
+    return classes == 2 ? 1 : classes > MAX_RANKED_CLASSES ? classes : 0;
+  }
+
+  private static int histogram(int classes, int of) {
+    return 3 * classes + 2 * STEPS * (of - firstRanked(classes));
+  }
+
+  private static int length(int classes) {
+    return histogram(classes, classes);
+  }
+
+  /**
+   * Checks a site's report.
+   *
+   * @throws IllegalArgumentException if no model of the job can have answered so
+   */
+  public void requirePossible(JobSpec job, long examples) {
+    if (!equals(NONE) && !isPossible(job, examples)) {
+      throw new IllegalArgumentException(
+          "answer_counts and answer_sums are not those of " + examples + " examples of this job");
+    }
+  }
+
+  private boolean isPossible(JobSpec job, long examples) {
+    if (job.objective() == Objective.REGRESSION) {
+      return counts.isEmpty()
+          && sums.size() == 3
+          && sums.get(0).signum() >= 0
+          && sums.get(2).signum() >= 0;
+    }
+    int classes = job.data().classNames() == null ? 0 : job.data().classNames().size();
+    if (!sums.isEmpty()
+        || counts.size() != length(classes)
+        || counts.stream().anyMatch(count -> count < 0 || count > examples)) {
+      return false;
+    }
+    for (int c = 0; c < classes; c++) {
+      long own = counts.get(3 * c);
+      int at = histogram(classes, c);
+      if (counts.get(3 * c + 2) > Math.min(own, counts.get(3 * c + 1))
+          || (c >= firstRanked(classes)
+              && (sum(at, 1, STEPS) != examples - own || sum(at + STEPS, 1, STEPS) != own))) {
+        return false;
+      }
+    }
+    return sum(0, 3, classes) == examples && sum(1, 3, classes) == examples;
+  }
+
+  private long sum(int from, int stride, int number) {
+    return IntStream.range(0, number).mapToLong(i -> counts.get(from + i * stride)).sum();
+  }
+
+  /** Those of both sites' examples. */
+  public AnswerSums plus(AnswerSums other) {
+    if (equals(NONE)) {
+      return other;
+    }
+    return new AnswerSums(
+        IntStream.range(0, counts.size())
+            .mapToObj(i -> counts.get(i) + other.counts.get(i))
+            .toList(),
+        IntStream.range(0, sums.size()).mapToObj(i -> sums.get(i).add(other.sums.get(i))).toList());
+  }
+
+  /** What follows for so many examples of a job; null of {@link #NONE}. */
+  public Scores scores(DataRules data, long examples) {
+    if (equals(NONE)) {
+      return null;
+    }
+    return sums.isEmpty()
+        ? ofClasses(data.classNames(), examples)
+        : ofNumbers(data.label().column().spread(), examples);
+  }
+
+  private Scores ofNumbers(double spread, long examples) {
+    double error = sums.get(0).doubleValue() / examples;
+    double mean = sums.get(1).doubleValue() / examples;
+    double square = sums.get(2).doubleValue() / examples;
+    double variance = Math.max(0, square - mean * mean);
+    boolean varies = variance > 1e-12 * Math.max(square, 1e-12); // beyond rounding
+    return new Scores(
+        examples,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        spread * Math.sqrt(error),
+        varies ? 1 - error / variance : null,
+        spread * Math.sqrt(variance));
+  }
+
+  private Scores ofClasses(List<String> names, long examples) {
+    int classes = names.size();
+    DoubleSummaryStatistics recall = new DoubleSummaryStatistics();
+    DoubleSummaryStatistics auc = new DoubleSummaryStatistics();
+    double f1 = 0;
+    int frequent = 0;
+    String onlyAnswer = null;
+    for (int c = 0; c < classes; c++) {
+      long own = counts.get(3 * c);
+      long answered = counts.get(3 * c + 1);
+      double right = counts.get(3 * c + 2).doubleValue();
+      frequent = own > counts.get(3 * frequent) ? c : frequent;
+      onlyAnswer = answered == examples ? names.get(c) : onlyAnswer;
+      if (own > 0) {
+        recall.accept(right / own);
+        f1 += 2 * right / (own + answered);
+      }
+      if (c >= firstRanked(classes) && own > 0 && own < examples) {
+        auc.accept(orderedPairs(histogram(classes, c)) / own / (examples - own));
+      }
+    }
+    return new Scores(
+        examples,
+        (double) sum(2, 3, classes) / examples,
+        recall.getAverage(),
+        f1 / classes,
+        auc.getCount() == 0 ? null : auc.getAverage(),
+        names.get(frequent),
+        (double) counts.get(3 * frequent) / examples,
+        onlyAnswer,
+        null,
+        null,
+        null);
+  }
+
+  /** Mann and Whitney's U: a pair within one step counts half. */
+  private double orderedPairs(int at) {
+    double pairs = 0;
+    double below = 0;
+    for (int step = at; step < at + STEPS; step++) {
+      pairs += counts.get(step + STEPS) * (below + counts.get(step) / 2.0);
+      below += counts.get(step);
+    }
+    return pairs;
+  }
+}

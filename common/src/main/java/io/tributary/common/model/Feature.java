@@ -1,0 +1,168 @@
+package io.tributary.common.model;
+
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.Word;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * One column that a model of tables reads, and how a cell of it becomes an input.
+ *
+ * @param name what the job calls it; a site may map its own name to it
+ * @param kind default: category if it has values, number otherwise
+ * @param range least and most that a number is expected to be; scaled to −1 and 1, unless something
+ *     else scales it
+ * @param mean scaled to 0
+ * @param deviation scaled to 1
+ * @param scale {@code site}: mean and deviation are those of each site's own training rows
+ * @param values of a category
+ * @param gap what an empty cell becomes: a number, or one of the values; absent or {@code drop}:
+ *     its row is left out
+ */
+public record Feature(
+    String name,
+    Kind kind,
+    List<Double> range,
+    Double mean,
+    Double deviation,
+    Scale scale,
+    @JsonDeserialize(contentUsing = Word.class) List<String> values,
+    @JsonDeserialize(using = Word.class) String gap) {
+  /** Most values of a category, and most classes of a table. */
+  public static final int MAX_VALUES = 1_000;
+
+  /** Longest name or value. */
+  public static final int MAX_CHARACTERS = 100;
+
+  /** Largest magnitude of a number: its square is still a float. */
+  public static final double MAX_NUMBER = 1e15;
+
+  /** What a column holds. */
+  public enum Kind {
+    NUMBER,
+    CATEGORY;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
+  /** Who scales a number, if the job does not. */
+  public enum Scale {
+    SITE;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
+  /** Fills defaults and checks that all belongs to the kind. */
+  public Feature {
+    requireWord("the name of a column", name);
+    String of = "column " + name + ": ";
+    kind = kind != null ? kind : values == null ? Kind.NUMBER : Kind.CATEGORY;
+    gap = "drop".equals(gap) ? null : gap;
+    if (kind == Kind.CATEGORY) {
+      Checks.absent(of + "range", range, "numbers");
+      Checks.absent(of + "mean", mean, "numbers");
+      Checks.absent(of + "deviation", deviation, "numbers");
+      Checks.absent(of + "scale", scale, "numbers");
+      Checks.required(of + "values", values, "a category");
+      Checks.range(of + "the number of values or classes", values.size(), 2, MAX_VALUES);
+      Set<String> seen = new HashSet<>();
+      for (String value : values) {
+        requireWord(of + "a value", value);
+        if (!seen.add(value)) {
+          throw new IllegalArgumentException(of + value + " stands twice: name each once");
+        }
+      }
+      values = List.copyOf(values);
+      if (gap != null && !values.contains(gap)) {
+        throw new IllegalArgumentException(
+            "%sgap is %s but must be drop or one of %s: add it to the values"
+                .formatted(of, gap, values));
+      }
+    } else {
+      Checks.absent(of + "values", values, "categories");
+      requireScaling(of, range, mean, deviation, scale);
+      range = range == null ? null : List.copyOf(range);
+      if (gap != null) {
+        try {
+          Checks.range(of + "gap", Double.parseDouble(gap), -MAX_NUMBER, MAX_NUMBER);
+        } catch (NumberFormatException e) {
+          throw new IllegalArgumentException(
+              of + "gap is " + gap + " but must be a number or drop", e);
+        }
+      }
+    }
+  }
+
+  private static void requireScaling(
+      String of, List<Double> range, Double mean, Double deviation, Scale scale) {
+    if (range != null) {
+      if (range.size() != 2
+          || range.stream().anyMatch(end -> end == null || !(Math.abs(end) <= MAX_NUMBER))
+          || range.get(1) - range.get(0) < 1 / MAX_NUMBER) {
+        throw new IllegalArgumentException(
+            "%srange is %s but must be two numbers within ±%s, the smaller first"
+                .formatted(of, range, MAX_NUMBER));
+      }
+    }
+    if (mean != null || deviation != null) {
+      Checks.required(of + "mean", mean, "deviation");
+      Checks.required(of + "deviation", deviation, "mean");
+      Checks.range(of + "mean", mean, -MAX_NUMBER, MAX_NUMBER);
+      Checks.range(of + "deviation", deviation, 1 / MAX_NUMBER, MAX_NUMBER);
+      Checks.absent(of + "scale", scale, "numbers without mean and deviation");
+    } else if (range == null && scale == null) {
+      throw new IllegalArgumentException(
+          of
+              + "a number needs its scaling: state range: [LEAST, MOST], or mean and deviation. If"
+              + " it is no number, state its values, or of a label its classes");
+    }
+  }
+
+  /** Whether a text can be a name or a value. */
+  public static boolean isWord(String text) {
+    return text != null && !text.isEmpty() && text.equals(OneLine.of(text, MAX_CHARACTERS).strip());
+  }
+
+  private static void requireWord(String what, String text) {
+    if (!isWord(text)) {
+      throw new IllegalArgumentException(
+          "%s is %s but must have 1 to %s printable characters, without spaces around them"
+              .formatted(
+                  what, text == null ? "missing" : "\"" + OneLine.of(text) + "\"", MAX_CHARACTERS));
+    }
+  }
+
+  /** Whether it is a category. */
+  public boolean categorical() {
+    return kind == Kind.CATEGORY;
+  }
+
+  /** The number that is scaled to 0; of a category, whose index stays as it is, 0. */
+  public double centre() {
+    return mean != null ? mean : middle();
+  }
+
+  /** The middle of its range, or else its mean. */
+  public double middle() {
+    return range != null ? (range.get(0) + range.get(1)) / 2 : mean != null ? mean : 0;
+  }
+
+  /** The distance from the centre that is scaled to 1. */
+  public double spread() {
+    return deviation != null ? deviation : range != null ? (range.get(1) - range.get(0)) / 2 : 1;
+  }
+
+  /** The same with the scaling that a site has found. */
+  public Feature scaledBy(double siteMean, double siteDeviation) {
+    return new Feature(name, kind, range, siteMean, siteDeviation, null, null, gap);
+  }
+}

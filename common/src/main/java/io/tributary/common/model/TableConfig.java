@@ -1,0 +1,162 @@
+package io.tributary.common.model;
+
+import io.tributary.common.config.Checks;
+import io.tributary.common.tensor.Initializer;
+import io.tributary.common.tensor.Layout;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A small model of tables: columns, hidden layers, and a last dense layer that follows from the
+ * label. Without hidden layers it is a logistic or a linear regression.
+ */
+public record TableConfig(List<Feature> features, Label label, List<Layer> network)
+    implements ModelConfig {
+  /** The models of tables that have a name. */
+  public static final List<String> PRESETS =
+      List.of("logistic-regression", "linear-regression", "mlp");
+
+  private static final int MAX_FEATURES = 999;
+  private static final int MAX_LAYERS = 64;
+  private static final int MAX_WIDTH = 4_096;
+
+  /** What a layer computes. */
+  public enum Kind {
+    /** A learned vector for each value of each category, in place of a one-hot vector. */
+    EMBEDDING,
+    DENSE,
+    DROPOUT,
+    LAYER_NORM,
+    RELU,
+    TANH,
+    SIGMOID;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
+  /**
+   * One entry of {@code model.network}.
+   *
+   * @param width outputs of a dense layer, or the length of an embedding
+   * @param rate share of the values that dropout sets to 0
+   */
+  public record Layer(Kind kind, Integer width, Double rate) {
+    /** Checks that all belongs to the kind. */
+    public Layer {
+      Checks.required("model.network: kind", kind);
+      if (kind == Kind.DENSE || kind == Kind.EMBEDDING) {
+        Checks.required("model.network: width", width, kind.toString());
+        Checks.range("the width of a layer", width, 1, MAX_WIDTH);
+      } else {
+        Checks.absent("model.network: width", width, "dense and embedding");
+      }
+      if (kind == Kind.DROPOUT) {
+        Checks.required("model.network: rate", rate, "dropout");
+        Checks.range("model.network: rate", rate, 0, 0.9);
+      } else {
+        Checks.absent("model.network: rate", rate, "dropout");
+      }
+    }
+  }
+
+  /** Checks that the parts make a model. */
+  public TableConfig {
+    Checks.required("data.features", features, "a model of tables");
+    Checks.required("data.label", label, "a model of tables");
+    Checks.required("model.network", network);
+    Checks.range("the number of data.features", features.size(), 1, MAX_FEATURES);
+    Checks.range("the number of layers in model.network", network.size(), 0, MAX_LAYERS);
+    Set<String> names = new HashSet<>(Set.of(label.column().name()));
+    for (Feature feature : features) {
+      Checks.required("an entry of data.features", feature);
+      if (!names.add(feature.name())) {
+        throw new IllegalArgumentException(
+            "data names the column "
+                + feature.name()
+                + " twice: name each once, as a feature or as the label");
+      }
+    }
+    for (int i = 0; i < network.size(); i++) {
+      Checks.required("an entry of model.network", network.get(i));
+      if (network.get(i).kind() == Kind.EMBEDDING
+          && (i > 0 || features.stream().noneMatch(Feature::categorical))) {
+        throw new IllegalArgumentException(
+            "model.network has an embedding, which must be the first layer and needs a category"
+                + " among data.features");
+      }
+    }
+    features = List.copyOf(features);
+    network = List.copyOf(network);
+  }
+
+  /** The hidden layers of the preset {@code mlp}. */
+  public static List<Layer> mlp(int layers, int width) {
+    Checks.range("model.layers", layers, 1, MAX_LAYERS / 2);
+    List<Layer> pair =
+        List.of(new Layer(Kind.DENSE, width, null), new Layer(Kind.RELU, null, null));
+    return Collections.nCopies(layers, pair).stream().flatMap(List::stream).toList();
+  }
+
+  /** The length of a category's embedding; 0 if categories are one-hot. */
+  public int embeddingWidth() {
+    return !network.isEmpty() && network.get(0).kind() == Kind.EMBEDDING
+        ? network.get(0).width()
+        : 0;
+  }
+
+  /** How many inputs a feature becomes. */
+  public int width(Feature feature) {
+    if (!feature.categorical()) {
+      return 1;
+    }
+    return embeddingWidth() > 0 ? embeddingWidth() : feature.values().size();
+  }
+
+  /** Values of the last layer: one for a number and for two classes, else one for each class. */
+  public int outputs() {
+    return label.classes() == null || label.classes().size() == 2 ? 1 : label.classes().size();
+  }
+
+  @Override
+  public Layout layout() {
+    Layout.Builder layout = Layout.builder();
+    Initializer zeros = new Initializer.Zeros();
+    int width = 0;
+    for (Feature feature : features) {
+      width += width(feature);
+      if (feature.categorical() && embeddingWidth() > 0) {
+        layout.add(
+            "embedding." + feature.name(),
+            new Initializer.Normal(0.5),
+            feature.values().size(),
+            embeddingWidth());
+      }
+    }
+    for (int i = 0; i < network.size(); i++) {
+      Layer layer = network.get(i);
+      if (layer.kind() == Kind.DENSE) { // He et al., "Delving deep into rectifiers", 2015
+        layout.add(
+            "layer." + i + ".weight",
+            new Initializer.Normal(Math.sqrt(2.0 / width)),
+            width,
+            layer.width());
+        width = layer.width();
+        layout.add("layer." + i + ".bias", zeros, width);
+      } else if (layer.kind() == Kind.LAYER_NORM) {
+        layout.add("layer." + i + ".gain", new Initializer.Ones(), width);
+        layout.add("layer." + i + ".bias", zeros, width);
+      }
+    }
+    // A regression has one optimum: random first weights would only have to be unlearned.
+    Initializer last = network.isEmpty() ? zeros : new Initializer.Normal(Math.sqrt(1.0 / width));
+    return layout
+        .add("output.weight", last, width, outputs())
+        .add("output.bias", zeros, outputs())
+        .build();
+  }
+}

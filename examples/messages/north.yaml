@@ -1,0 +1,5 @@
+coordinator: {host: 127.0.0.1, port: 7443}
+home: north-home
+tls: {certificate: pki/sites/north/site.pem, key: pki/sites/north/site-key.pem, ca: pki/sites/north/ca.pem}
+data: {path: north.csv, text: text, label: topic}
+training: {threads: 1}

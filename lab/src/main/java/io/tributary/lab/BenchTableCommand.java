@@ -1,0 +1,146 @@
+package io.tributary.lab;
+
+import io.tributary.cli.Usage;
+import io.tributary.cli.progress.Counted;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.TrainingTask;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.random.CounterRandom;
+import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.tls.SiteName;
+import io.tributary.lab.bench.PyTorchPeer;
+import io.tributary.training.ResidentMemory;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bench table}. */
+@Command(
+    name = "table",
+    description = "Train on a large CSV file as a site does, by turns with NumPy on one thread.",
+    footer = {"", "Example, where python3-numpy is installed:", "  tributary bench table"})
+final class BenchTableCommand extends Benchmark {
+  private static final int COLUMNS = 50;
+  private static final int PAIRS = 5;
+
+  @Option(names = "--rows", description = "Of 50 columns. Default: ${DEFAULT-VALUE}.")
+  private int rows = 1_000_000;
+
+  @Option(names = "--python", description = "One with NumPy. Default: ${DEFAULT-VALUE}.")
+  private String python = "/usr/bin/python3";
+
+  /** The pair with the median ratio. */
+  private record Pair(
+      String model, String optimizer, int batch, double rowsPerSecond, double ratioToNumpy) {}
+
+  private record Result(double readSeconds, List<Pair> pairs, long peakResidentBytes) {}
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Usage.requireRange("--rows", rows, 1_000, 20_000_000);
+    Usage.require(
+        Files.isExecutable(Path.of(python)),
+        "--python " + python + " is no program: name one that has NumPy");
+    try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {
+      Path file = write(scratch.path().resolve("table.csv"));
+      long start = System.nanoTime();
+      ModelTrainer trainer = new ModelTrainer(SiteData.read(DataSource.of(file.toString()), null));
+      double seconds = (System.nanoTime() - start) / 1e9;
+      List<Pair> pairs = new ArrayList<>();
+      for (String optimizer : List.of("adamw", "sgd")) {
+        pairs.add(measure(trainer, 0, 64, 15_000, optimizer));
+        pairs.add(measure(trainer, 200, 10, 3_000, optimizer));
+      }
+      Result result =
+          new Result(seconds, pairs, ResidentMemory.peakBytes(ProcessHandle.current().pid()));
+      return print(
+          result,
+          out -> {
+            out.printf(
+                Locale.ROOT,
+                "%,d rows read in %.1f s; peak resident %.0f MB%n",
+                rows,
+                seconds,
+                result.peakResidentBytes() / 1e6);
+            pairs.forEach(
+                pair ->
+                    out.printf(
+                        Locale.ROOT,
+                        "%-20s %-6s batch %2d: %,10.0f rows/s, %.2f times NumPy's (higher is"
+                            + " better)%n",
+                        pair.model(),
+                        pair.optimizer(),
+                        pair.batch(),
+                        pair.rowsPerSecond(),
+                        pair.ratioToNumpy()));
+          });
+    }
+  }
+
+  private Path write(Path file) throws IOException {
+    CounterRandom random = new CounterRandom(1, "cells");
+    try (Writer out = Files.newBufferedWriter(file)) {
+      out.write(columns("c%s") + ",y\n");
+      for (int row = 0; row < rows; row++) {
+        double score = random.nextDouble() * 50;
+        for (int c = 0; c < COLUMNS; c++) {
+          double value = random.nextInt(100_000) / 1000.0;
+          score += c < 2 ? value : 0;
+          out.write(value + ",");
+        }
+        out.write(score > 125 ? "b\n" : "a\n");
+      }
+    }
+    return file;
+  }
+
+  private static String columns(String format) {
+    return IntStream.range(0, COLUMNS).mapToObj(format::formatted).collect(Collectors.joining(","));
+  }
+
+  private Pair measure(ModelTrainer trainer, int hidden, int batch, int steps, String optimizer)
+      throws IOException, InterruptedException {
+    String model = hidden == 0 ? "logistic-regression" : "mlp, width: " + hidden;
+    JobSpec job =
+        JobSpec.fromYaml(
+            "{name: bench, rounds: 1, round: {cohort: 1}, model: {preset: %s}, data: {features: [%s], label: {name: y, classes: [a, b]}}, local: {optimizer: %s, learning-rate: 0.001, batch-size: %s, steps: %s}}"
+                .formatted(
+                    model, columns("{name: c%s, range: [0, 100]}"), optimizer, batch, steps));
+    TrainingTask task =
+        new TrainingTask(
+            job, 1, new SiteName("bench"), InitialWeights.create(job.modelConfig().layout(), 1));
+    Counted shown = new Counted();
+    LiveLine.show(shown);
+    var unusedWarm = trainer.train(task, shown.task("warms up, step"));
+    List<Pair> pairs = new ArrayList<>();
+    for (int pair = 1; pair <= PAIRS; pair++) {
+      long start = System.nanoTime();
+      var unused = trainer.train(task, shown.task(model + ", pair " + pair + ", step"));
+      double ours = 1e9 * steps * batch / (System.nanoTime() - start);
+      pairs.add(
+          new Pair(
+              model,
+              optimizer,
+              batch,
+              ours,
+              ours
+                  / PyTorchPeer.numpyRowsPerSecond(
+                      python, rows, COLUMNS, hidden, batch, steps, optimizer)));
+    }
+    pairs.sort(Comparator.comparingDouble(Pair::ratioToNumpy));
+    return pairs.get(PAIRS / 2);
+  }
+}

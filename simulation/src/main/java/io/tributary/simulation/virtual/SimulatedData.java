@@ -1,0 +1,253 @@
+package io.tributary.simulation.virtual;
+
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.NumericSource;
+import io.tributary.client.data.NumericTable;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableReading;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.NetworkTrainer;
+import io.tributary.client.train.ProgramFile;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.network.NetworkKind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+
+/** What a simulation deals to its sites: texts, or the rows of a table. */
+public sealed interface SimulatedData {
+  /**
+   * One site's share.
+   *
+   * @param size in {@link #unit}s
+   * @param trainer on it, with a worker's engine; to plan, it needs none
+   */
+  record Site(int size, Function<TrainingEngine, LocalTrainer> trainer) {}
+
+  /**
+   * Gives everything to exactly one site, by these arguments alone.
+   *
+   * @throws UserErrorException if there is too little for so many
+   */
+  SortedMap<SiteName, Site> deal(JobSpec job, Partition partition, int sites, int threads);
+
+  /** What sizes count, for people. */
+  String unit();
+
+  /** Equal in two simulations that read the same. */
+  String digest() throws IOException;
+
+  /** Texts, dealt by paragraphs or whole. */
+  record Texts(List<SourceText> texts) implements SimulatedData {
+    /** Checks their size. */
+    public Texts {
+      texts = SourceText.checked(texts, Runtime.getRuntime().maxMemory());
+    }
+
+    @Override
+    public SortedMap<SiteName, Site> deal(
+        JobSpec job, Partition partition, int sites, int threads) {
+      SortedMap<SiteName, Site> dealt = new TreeMap<>();
+      partition
+          .deal(texts, sites, job.seed())
+          .forEach(
+              (name, text) ->
+                  dealt.put(
+                      name,
+                      new Site(text.size(), engine -> new ModelTrainer(engine, text.data()))));
+      return dealt;
+    }
+
+    @Override
+    public String unit() {
+      return "bytes of text";
+    }
+
+    @Override
+    public String digest() {
+      return SourceText.digest(texts).hex();
+    }
+  }
+
+  /**
+   * The rows of a table; the classes of {@code dirichlet} are the label's, or the tenths of a
+   * number.
+   *
+   * @param siteColumn whose values take the place of the files in {@code by-file}; or null
+   * @param network of a job with {@code model.external}, which reads all other columns; or null
+   */
+  record TableRows(Table table, String siteColumn, ProgramFile network, NetworkKind kind)
+      implements SimulatedData {
+    private static final int QUANTILES = 10;
+
+    /** The rows of each value of the site column, or of each file. */
+    public SortedMap<String, List<Integer>> naturalSites() {
+      IntFunction<String> site =
+          row -> table.file(row).getFileName().toString().replaceFirst("\\.[^.]*$", "");
+      if (siteColumn != null) {
+        int column = table.column(siteColumn, "--site-column");
+        Table.Column values = table.columns().get(column);
+        if (values.gaps() > 0 || !values.complete()) {
+          throw new UserErrorException(
+              UserErrorException.Kind.USAGE,
+              "--site-column %s has %s: name a column that says the site of every row"
+                  .formatted(
+                      siteColumn,
+                      values.complete()
+                          ? values.gaps() + " gaps"
+                          : "thousands of different values"));
+        }
+        site = table.texts(column);
+      }
+      return grouped(IntStream.range(0, table.rows()), site);
+    }
+
+    private static <K> SortedMap<K, List<Integer>> grouped(IntStream rows, IntFunction<K> key) {
+      return rows.boxed()
+          .collect(Collectors.groupingBy(key::apply, TreeMap::new, Collectors.toList()));
+    }
+
+    @Override
+    public SortedMap<SiteName, Site> deal(
+        JobSpec job, Partition partition, int sites, int threads) {
+      SortedMap<SiteName, Site> dealt = new TreeMap<>();
+      List<List<Integer>> classes = classes(job);
+      if (partition instanceof Partition.ByFile) {
+        Set<String> taken = new HashSet<>();
+        naturalSites()
+            .forEach(
+                (name, rows) ->
+                    dealt.put(FileSites.unique(name, taken), site(job, rows.stream(), threads)));
+        if (dealt.size() != sites) {
+          throw new UserErrorException(
+              UserErrorException.Kind.USAGE,
+              "--sites is %s but the table has %s sites: leave it out"
+                  .formatted(sites, dealt.size()));
+        }
+        return dealt;
+      }
+      long rows = classes.stream().mapToLong(List::size).sum();
+      Supplier<Supplier<Integer>> draws = partition.draws(classes, row -> 1, job.seed());
+      for (int i = 0; i < sites; i++) {
+        dealt.put(
+            Partition.siteName(i, sites),
+            site(
+                job,
+                Stream.generate(draws.get()).limit(rows * (i + 1) / sites - rows * i / sites),
+                threads));
+      }
+      return dealt;
+    }
+
+    /** The usable rows by their labels. */
+    private List<List<Integer>> classes(JobSpec job) {
+      IntStream rows = IntStream.range(0, table.rows());
+      IntFunction<Float> label;
+      if (network == null) {
+        TableReading reading =
+            new TableReading(table, rows, job.data().features(), job.data().label()).understood();
+        float[] values = new float[job.data().features().size() + 1];
+        reading
+            .problems()
+            .forEach(
+                warning ->
+                    LoggerFactory.getLogger(Simulation.class)
+                        .warn("{}", OneLine.of(warning.toString())));
+        rows = IntStream.of(reading.usable());
+        label =
+            row -> {
+              reading.read(row, values);
+              return values[values.length - 1];
+            };
+      } else {
+        IntFunction<String> words =
+            table.texts(table.column(numbers(job).label(), "data.label.name"));
+        List<String> names = job.data().classes();
+        label =
+            row ->
+                names == null
+                    ? table.number(words.apply(row))
+                    : (float) names.indexOf(words.apply(row));
+      }
+      List<List<Integer>> byLabel = List.copyOf(grouped(rows, label).values());
+      if (job.data().classNames() != null) {
+        return byLabel;
+      }
+      List<Integer> sorted = byLabel.stream().flatMap(List::stream).toList();
+      return IntStream.range(0, QUANTILES)
+          .mapToObj(
+              i ->
+                  sorted.subList(
+                      sorted.size() * i / QUANTILES, sorted.size() * (i + 1) / QUANTILES))
+          .toList();
+    }
+
+    private NumericSource numbers(JobSpec job) {
+      List<String> features = new ArrayList<>(table.names());
+      features.remove(siteColumn);
+      if (features.size() < 2) {
+        throw new UserErrorException(
+            UserErrorException.Kind.USAGE,
+            table.source().path() + " needs columns of numbers and a label");
+      }
+      String label =
+          job.data().label() == null
+              ? features.get(features.size() - 1)
+              : job.data().label().name();
+      features.removeIf(label::equals);
+      return new NumericSource(table.source().path(), label, features.stream().distinct().toList());
+    }
+
+    private Site site(JobSpec job, Stream<Integer> dealt, int threads) {
+      int[] rows = dealt.mapToInt(row -> row).sorted().toArray();
+      LocalTrainer trainer =
+          network == null
+              ? new ModelTrainer(null, new SiteData(table, rows))
+              : new NetworkTrainer(
+                  network, kind, NumericTable.of(table, rows, numbers(job)), threads);
+      return new Site(rows.length, engine -> trainer);
+    }
+
+    @Override
+    public String unit() {
+      return "rows";
+    }
+
+    @Override
+    public String digest() throws IOException {
+      StringBuilder all =
+          new StringBuilder(
+              siteColumn + ConfigReader.toYaml(Kinds.with(table.source(), "path", ".")));
+      for (Path file : DataFiles.at(Path.of(table.source().path()))) {
+        try (InputStream in = Files.newInputStream(file)) {
+          all.append(file.getFileName()).append(Sha256.hex(in));
+        }
+      }
+      return Sha256.hex(all.toString().getBytes(StandardCharsets.UTF_8));
+    }
+  }
+}

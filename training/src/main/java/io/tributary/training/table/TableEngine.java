@@ -1,0 +1,219 @@
+package io.tributary.training.table;
+
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.job.AnswerSums;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.random.CounterRandom;
+import io.tributary.training.Evaluation;
+import io.tributary.training.ParameterUpdate;
+import io.tributary.training.TrainingDivergedException;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.TrainingProgress;
+import io.tributary.training.TrainingResult;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
+
+/**
+ * Trains, evaluates and asks a model of tables; loads no maths library. The loss is the
+ * cross-entropy of classes, or the squared error of a scaled number. Results have the same bits on
+ * every machine. Confined to one thread.
+ */
+public final class TableEngine {
+  /** Rows between two reports of an evaluation's progress. */
+  private static final int REPORTED_ROWS = 1_024;
+
+  private final TableConfig config;
+  private final float[] weights;
+  private final List<String> classes;
+  private final int labelAt;
+  private final double[] answer;
+  private final TableNetwork answering;
+
+  /** An engine for a model, whose weights stay as they are. */
+  public TableEngine(TableConfig config, float[] weights) {
+    this.config = config;
+    this.weights = weights;
+    this.classes = config.label().classes();
+    this.labelAt = config.features().size();
+    this.answer = new double[classes == null ? 1 : classes.size()];
+    this.answering = new TableNetwork(config, weights, 1, null);
+  }
+
+  /**
+   * Runs one local task from fresh optimizer state.
+   *
+   * @param seed the only source of the rows' order, and of dropout
+   * @param progress may leave by exception
+   * @throws TrainingDivergedException if the loss is no longer finite
+   */
+  public TrainingResult train(
+      ScaledRows rows,
+      LocalTraining local,
+      double learningRate,
+      long seed,
+      TrainingProgress progress) {
+    float[] parameters = weights.clone();
+    int size = local.batchSize();
+    TableNetwork network =
+        new TableNetwork(config, parameters, size, new CounterRandom(seed, "dropout"));
+    ParameterUpdate update = new ParameterUpdate(config.layout(), local, learningRate, weights);
+    CounterRandom random = new CounterRandom(seed, "row order");
+    int[] order = IntStream.range(0, rows.count()).toArray();
+
+    float[][] batch = new float[size][labelAt + 1];
+    int steps = TrainingEngine.stepCount(rows.count(), local);
+    long rowsLeft = local.epochs() == null ? Long.MAX_VALUE : (long) rows.count() * local.epochs();
+    double lossSum = 0;
+    for (int step = 1, next = 0; step <= steps; step++, rowsLeft -= size) {
+      int n = (int) Math.min(size, rowsLeft);
+      int[] chosen = new int[n];
+      for (int r = 0; r < n; r++) { // Fisher and Yates, only as far as rows are needed
+        int drawn = next + random.nextInt(order.length - next);
+        chosen[r] = order[drawn];
+        order[drawn] = order[next];
+        order[next] = chosen[r];
+        next = next + 1 == order.length ? 0 : next + 1;
+      }
+      rows.source().read(chosen, batch);
+      double loss = meanLoss(network, batch, n, local.classWeights());
+      if (!Double.isFinite(loss)) {
+        throw new TrainingDivergedException(step, loss);
+      }
+      update.apply(parameters, network.backward(n));
+      network.reload();
+      lossSum += loss;
+      progress.stepDone(step, steps, loss);
+    }
+    return new TrainingResult(parameters, rows.count(), steps, lossSum / steps);
+  }
+
+  /** Computes the loss of a batch, and gives the network its gradient by the outputs. */
+  private double meanLoss(
+      TableNetwork network, float[][] batch, int n, Map<String, Double> classWeights) {
+    float[][] outputs = network.forward(batch, n);
+    double mean = 0;
+    for (int r = 0; r < n; r++) {
+      float label = batch[r][labelAt];
+      float[] slope = network.byOutputs()[r];
+      double share =
+          (classWeights == null ? 1.0 : classWeights.getOrDefault(classes.get((int) label), 1.0))
+              / n;
+      mean += share * loss(outputs[r], label);
+      for (int o = 0, c = answer.length - slope.length; o < slope.length; o++, c++) {
+        slope[o] =
+            (float)
+                (share
+                    * (classes == null
+                        ? 2 * (answer[0] - label)
+                        : answer[c] - (c == (int) label ? 1 : 0)));
+      }
+    }
+    return mean;
+  }
+
+  /** Computes the loss of one row, and leaves the model's answer in {@link #answer}. */
+  private double loss(float[] outputs, float label) {
+    answer[0] = 0; // of two classes the first has no output
+    for (int o = 0; o < outputs.length; o++) {
+      answer[answer.length - outputs.length + o] = outputs[o];
+    }
+    if (classes == null) {
+      return (answer[0] - label) * (answer[0] - label);
+    }
+    double own = answer[(int) label];
+    return softmax(answer) - own;
+  }
+
+  /**
+   * Turns logits into probabilities, and returns the logarithm of the sum of their exponentials.
+   */
+  public static double softmax(double[] logits) {
+    double largest = logits[AnswerSums.mostProbable(logits)];
+    double sum = 0;
+    for (int c = 0; c < logits.length; c++) {
+      logits[c] = StrictMath.exp(logits[c] - largest);
+      sum += logits[c];
+    }
+    for (int c = 0; c < logits.length; c++) {
+      logits[c] /= sum;
+    }
+    return largest + StrictMath.log(sum);
+  }
+
+  /**
+   * Computes loss and answers of rows.
+   *
+   * @param progress is told how many are done; may leave by exception
+   */
+  public Evaluation evaluate(ScaledRows rows, LongConsumer progress) {
+    float[][] row = new float[1][labelAt + 1];
+    AnswerSums.Counter counter = new AnswerSums.Counter(answer.length);
+    double loss = 0;
+    double labels = 0;
+    double squares = 0;
+    long right = 0;
+    for (int r = 1; r <= rows.count(); r++) {
+      rows.source().read(r - 1, row[0]);
+      float label = row[0][labelAt];
+      loss += loss(answering.forward(row, 1)[0], label);
+      if (classes == null) {
+        labels += label;
+        squares += (double) label * label;
+      } else {
+        counter.add((int) label, answer);
+        right += AnswerSums.mostProbable(answer) == (int) label ? 1 : 0;
+      }
+      if (r % REPORTED_ROWS == 0 || r == rows.count()) {
+        progress.accept(r);
+      }
+    }
+    if (!Double.isFinite(loss)) {
+      return new Evaluation(loss, rows.count(), 0, AnswerSums.NONE);
+    }
+    return new Evaluation(
+        loss,
+        rows.count(),
+        right,
+        classes == null
+            ? AnswerSums.of(List.of(), List.of(loss, labels, squares))
+            : counter.sums());
+  }
+
+  /** The probability of each class for a row, or its one number in the label's unit. */
+  public double[] predict(float[] row) {
+    double unused = loss(answering.forward(new float[][] {row}, 1)[0], 0);
+    if (classes != null) {
+      return answer.clone();
+    }
+    Feature label = config.label().column();
+    return new double[] {label.centre() + label.spread() * answer[0]};
+  }
+
+  /**
+   * By how much each feature has moved one of a row's answers: the answer, less what it is with
+   * that feature in the middle of its range. A category has no middle: there it is the mean answer
+   * over its values.
+   */
+  public double[] explain(float[] row, int of) {
+    double given = predict(row)[of];
+    double[] moved = new double[labelAt];
+    float[] other = row.clone();
+    for (int f = 0; f < labelAt; f++) {
+      Feature feature = config.features().get(f);
+      int tries = feature.categorical() ? feature.values().size() : 1;
+      for (int value = 0; value < tries; value++) {
+        other[f] =
+            (float)
+                (feature.categorical()
+                    ? value
+                    : (feature.middle() - feature.centre()) / feature.spread());
+        moved[f] += (given - predict(other)[of]) / tries;
+      }
+      other[f] = row[f];
+    }
+    return moved;
+  }
+}
