@@ -95,6 +95,7 @@ final class PredictCommand extends Verb {
 
   private final Counted shown = new Counted();
   private List<String> classes; // null for a number
+  private char point; // before decimals, as the table has it
   private int rows;
   private int unanswered;
 
@@ -183,7 +184,16 @@ final class PredictCommand extends Verb {
         .boxed()
         .sorted(Comparator.comparingDouble(f -> -Math.abs(moved[f])))
         .limit(EXPLAINED_COLUMNS)
-        .map(f -> String.format(Locale.ROOT, "%s %+.3f", features.get(f).name(), moved[f]))
+        .map(
+            f ->
+                String.format(
+                    Locale.ROOT,
+                    "%s %+.3f%s",
+                    features.get(f).name(),
+                    moved[f],
+                    features.get(f).categorical()
+                        ? ""
+                        : " against " + Word.of(features.get(f).middle())))
         .collect(Collectors.joining("; "));
   }
 
@@ -216,6 +226,7 @@ final class PredictCommand extends Verb {
   /** Reads the file once more: a table keeps neither long texts nor the names of its rows. */
   private void write(Table table, Function<String[], Answer> answers) throws IOException {
     LiveLine.show(shown);
+    point = Boolean.TRUE.equals(table.source().decimalComma()) ? ',' : '.';
     List<String> heads = new ArrayList<>(table.names());
     heads.add("prediction");
     Stream.ofNullable(classes)
@@ -229,7 +240,12 @@ final class PredictCommand extends Verb {
         out,
         out(),
         writer -> {
-          CSVFormat csv = CSVFormat.RFC4180.builder().setRecordSeparator('\n').get();
+          CSVFormat csv =
+              CSVFormat.RFC4180
+                  .builder()
+                  .setRecordSeparator('\n')
+                  .setDelimiter(point == ',' ? ';' : ',')
+                  .get();
           Consumer<Boolean> unchanged =
               same -> Usage.require(same, data + " has changed while it was read: try again");
           csv.printRecord(writer, printable(heads.stream()));
@@ -261,12 +277,14 @@ final class PredictCommand extends Verb {
       unanswered++;
       cells.addAll(Collections.nCopies(classes == null ? 1 : 1 + classes.size(), ""));
     } else if (classes == null) {
-      cells.add(Word.of(values[0]));
+      cells.add(Word.of(values[0]).replace('.', point));
     } else {
       cells.add(
           classes.get(
               threshold == null ? AnswerSums.mostProbable(values) : values[1] > threshold ? 1 : 0));
-      Arrays.stream(values).forEach(value -> cells.add(String.format(Locale.ROOT, "%.4f", value)));
+      Arrays.stream(values)
+          .forEach(
+              value -> cells.add(String.format(Locale.ROOT, "%.4f", value).replace('.', point)));
     }
     if (explain) {
       cells.add(answer.explanation());

@@ -247,6 +247,11 @@ final class SimulateCommand extends Verb {
               evaluation.meanLoss(),
               scores == null ? "no scores" : scores.sentence()));
     }
+    if (rows != null && share < 1) {
+      more.add(
+          "Each round trained at %s of %s sites; --cohort %2$s takes all."
+              .formatted(rules.cohort(), sites));
+    }
     more.add(
         out == null
             ? "The model is deleted now; --out DIR keeps it."

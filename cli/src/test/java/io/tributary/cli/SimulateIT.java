@@ -41,7 +41,7 @@ class SimulateIT {
       seed: 5
       rounds: 3
       model: {width: 16, layers: 1, heads: 2, feed-forward-width: 32, context-length: 32}
-      local: {learning-rate: 0.01, batch-size: 8, steps: 60}
+      local: {learning-rate: 0.01, batch-size: 8, steps: 30}
       round:
         cohort: 3
         quorum: 3

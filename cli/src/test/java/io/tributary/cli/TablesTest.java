@@ -182,6 +182,10 @@ class TablesTest {
         .contains("south.csv line 3", "secret", "age: {name: AGE_YEARS}");
     closeAll();
     assertThat(directory.resolve("south-home/finished")).doesNotExist();
+    change(
+        "north.yaml", "data:", "policy: {columns: [age, chest-pain, cholesterol, disease]}\ndata:");
+    assertThat(run(3, "client data --config ~north.yaml --job ~job.yaml"))
+        .contains("does not allow [smoker]");
   }
 
   @Test
@@ -204,6 +208,9 @@ class TablesTest {
     assertThat(run(2, "predict --data ~new.csv --model " + summary.modelDirectory()))
         .contains("scale: site");
     closeAll();
+    change(directory.relativize(home.resolve("model.json")).toString(), "400.0", "500.0");
+    assertThat(run(2, "predict --data ~new.csv --model " + home)).contains("changed or damaged");
+    change("north.csv", "invented-\\d+,[2-5].*\n", ""); // its scaling stays that of the training
     ScratchDirectory.deleteTree(home);
     ScratchDirectory.deleteTree(directory.resolve("north-home/models"));
 

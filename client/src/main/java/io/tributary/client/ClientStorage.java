@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
@@ -62,4 +63,10 @@ interface ClientStorage {
   default Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {
     return Optional.empty();
   }
+
+  /**
+   * Keeps the scaling with which a job was last trained or evaluated: the table may be another one
+   * when the finished model comes.
+   */
+  default void keepScaling(TaskId task, TableConfig scaled) throws IOException {}
 }

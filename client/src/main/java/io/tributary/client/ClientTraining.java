@@ -8,11 +8,13 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.UpdateEncoding;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
+import java.util.Optional;
 
 /**
  * What a task asks of a site, on {@link TaskExecutor}'s thread: model file in, update file or
@@ -44,6 +46,7 @@ final class ClientTraining {
     // The coordinator hears at once that work has begun, not with the first step that is done.
     control.progress(0, terms.plan().steps());
     TrainingTask task = new TrainingTask(terms.job(), order.id().round(), site, weights(model));
+    keepScaling(order);
     LocalUpdate update = trainer.train(task, control);
     control.checkNotCancelled();
     float[] values = terms.prepare(update);
@@ -62,6 +65,7 @@ final class ClientTraining {
     UpdateTerms terms = order.terms();
     control.progress(0, terms.plan().evaluationExamples());
     EvaluationTask task = new EvaluationTask(terms.job(), order.id().round(), weights(model));
+    keepScaling(order);
     LocalEvaluation evaluation = trainer.evaluate(task, control);
     if (!Double.isFinite(evaluation.lossTotal()) || evaluation.lossTotal() < 0) {
       throw new TaskRefusedException(
@@ -79,5 +83,12 @@ final class ClientTraining {
       throw new TaskRefusedException("the offered model holds NaN or infinity");
     }
     return weights;
+  }
+
+  private void keepScaling(TaskOrder order) throws IOException {
+    Optional<TableConfig> scaled = trainer.scaledHere(order.terms().job());
+    if (scaled.isPresent()) {
+      storage.keepScaling(order.id(), scaled.get());
+    }
   }
 }

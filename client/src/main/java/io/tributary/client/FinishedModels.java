@@ -2,11 +2,15 @@ package io.tributary.client;
 
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.ClientMessages;
@@ -190,12 +194,17 @@ final class FinishedModels {
       directory.keepOnly(Set.of());
       throw new IOException("its weights are not those that the signed log names");
     }
+    trainer.equip(known.job, directory.path());
+    Path scaling = home.scaling(run);
+    ModelConfig config =
+        Files.exists(scaling)
+            ? ConfigReader.readJson(
+                BoundedFile.read(scaling, ConfigReader.MAX_CONFIG_BYTES),
+                TableConfig.class,
+                scaling.toString())
+            : known.job.modelConfig();
     directory.describe(
-        ModelDescription.of(
-                known.job.name(),
-                known.model.getRound(),
-                known.digest,
-                trainer.equip(known.job, directory.path()))
+        ModelDescription.of(known.job.name(), known.model.getRound(), known.digest, config)
             .naming(known.job.data().classes()));
     LOG.info(
         "run={} the finished model is kept: that of round {}, as the signed log has it",

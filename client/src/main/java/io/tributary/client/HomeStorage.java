@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
@@ -9,6 +11,8 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
@@ -84,5 +88,15 @@ final class HomeStorage implements ClientStorage {
   @Override
   public Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {
     return Optional.of(new FinishedModels(home, log, policy, trainer));
+  }
+
+  @Override
+  public void keepScaling(TaskId task, TableConfig scaled) throws IOException {
+    Path file = home.scaling(task.runId());
+    DurableFiles.createOwnerOnlyDirectories(file.getParent());
+    if (!Files.exists(file)) {
+      SiteHome.requireRoom(file.getParent(), "scalings", "*");
+    }
+    DurableFiles.writeOwnerOnly(file, ConfigReader.toCanonicalJson(scaled));
   }
 }

@@ -82,6 +82,11 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     return models.resolveSibling("finished");
   }
 
+  /** Where a job's {@code scale: site} is kept. */
+  Path scaling(String run) {
+    return models.resolveSibling("scaling").resolve(run + ".json");
+  }
+
   private void prepare(Path home) throws IOException {
     DurableFiles.createOwnerOnlyDirectories(home);
     requireLayout(home);

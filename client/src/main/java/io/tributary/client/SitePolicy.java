@@ -2,7 +2,11 @@ package io.tributary.client;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.TableConfig;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a site lets a coordinator ask of it; part of {@link SiteConfig}. A coordinator may be
@@ -13,8 +17,10 @@ import java.util.Optional;
  * @param maxStepsPerTask most optimizer steps in one task; default 10 million
  * @param oneClass whether a table with one class only takes part, which tells the coordinator the
  *     class of every row; default false
+ * @param columns the only ones of a table that a job may read, by the job's names; default: all
  */
-public record SitePolicy(Long maxModelBytes, Long maxStepsPerTask, Boolean oneClass) {
+public record SitePolicy(
+    Long maxModelBytes, Long maxStepsPerTask, Boolean oneClass, List<String> columns) {
   /** 1 GiB, 10 million steps. */
   public static final SitePolicy DEFAULT = new SitePolicy(null, null);
 
@@ -25,12 +31,13 @@ public record SitePolicy(Long maxModelBytes, Long maxStepsPerTask, Boolean oneCl
 
   /** A policy of bounds alone. */
   public SitePolicy(Long maxModelBytes, Long maxStepsPerTask) {
-    this(maxModelBytes, maxStepsPerTask, null);
+    this(maxModelBytes, maxStepsPerTask, null, null);
   }
 
   /** Fills defaults and checks both bounds. */
   public SitePolicy {
     oneClass = oneClass != null && oneClass;
+    columns = columns == null ? null : columns.stream().toList();
     maxModelBytes = maxModelBytes == null ? GIB : maxModelBytes;
     Checks.range("policy.max-model-bytes", maxModelBytes, 1, MOST_MODEL_BYTES);
     maxStepsPerTask = maxStepsPerTask == null ? 10_000_000L : maxStepsPerTask;
@@ -43,6 +50,16 @@ public record SitePolicy(Long maxModelBytes, Long maxStepsPerTask, Boolean oneCl
    * io.tributary.common.model.TransformerConfig#MAX_LAYERS}.
    */
   Optional<String> objectionToModel(JobSpec job) {
+    if (columns != null && job.modelConfig() instanceof TableConfig table) {
+      List<String> others =
+          Stream.concat(
+                  table.features().stream().map(Feature::name), Stream.of(table.label().name()))
+              .filter(name -> !columns.contains(name))
+              .toList();
+      if (!others.isEmpty()) {
+        return Optional.of("this site's policy.columns does not allow " + others);
+      }
+    }
     long bytes = modelBytes(job);
     return bytes > maxModelBytes
         ? Optional.of(

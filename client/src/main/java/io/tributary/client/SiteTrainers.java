@@ -17,12 +17,13 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
-import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -143,8 +144,13 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   @Override
-  public ModelConfig equip(JobSpec job, Path directory) throws IOException {
-    return trainer(job).equip(job, directory);
+  public void equip(JobSpec job, Path directory) throws IOException {
+    trainer(job).equip(job, directory);
+  }
+
+  @Override
+  public Optional<TableConfig> scaledHere(JobSpec job) {
+    return trainer(job).scaledHere(job);
   }
 
   private LocalTrainer trainer(JobSpec job) {

@@ -137,6 +137,10 @@ public record TableReport(
                   + " FACTOR,\n")
           .append("keep the other entries that you have, and ask again.\n\ndata:\n");
       DataReport.line(out, "  path: %s", Word.yaml(path));
+      if (problems.stream()
+          .anyMatch(problem -> problem.message().contains("decimal-comma: true"))) {
+        out.append("  decimal-comma: true\n");
+      }
       out.append("  columns:\n");
       proposals.forEach(entry -> DataReport.line(out, "    %s", entry));
     }

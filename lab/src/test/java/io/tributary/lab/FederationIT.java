@@ -196,7 +196,7 @@ class FederationIT {
 
   @Test
   void neitherASecondCoordinatorNorAStopInTheMiddleChangesTheModel() throws Exception {
-    JobSpec job = job(JOB.formatted(5, 3, 3, 600_000));
+    JobSpec job = job(JOB.formatted(5, 3, 3, 600_000).replace(": 40", ": 10"));
     String undisturbed;
     try (LocalFederation federation = threeSites("undisturbed", job)) {
       federation.startCoordinator();

@@ -83,7 +83,7 @@ public final class JobDraft {
           features:  # gap: what an empty cell becomes; without it, its row is left out
             %s
           label: {name: %s, %s
-        model: {preset: %s}  # or mlp
+        model: {preset: %s}  # or mlp, with a tenth of these learning rates
         local: {learning-rate: 0.05, final-learning-rate: 0.005, batch-size: 64, steps: 20}
         round: {cohort: %s}  # how many sites
         """

@@ -89,7 +89,8 @@ final class DecodingReader extends Reader {
               + ": byte "
               + offset
               + String.format(Locale.ROOT, " (0x%02x)", bytes.get(bytes.position()) & 0xFF)
-              + " does not belong there; state data.encoding, or convert the file or move it away");
+              + " does not belong there; state data.encoding, or convert the file or move it away"
+              + " (spreadsheets often write windows-1252)");
     }
     if (exhausted && result.isUnderflow()) {
       decoder.flush(chars);

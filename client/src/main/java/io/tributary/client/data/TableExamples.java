@@ -13,6 +13,8 @@ import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
@@ -47,8 +49,7 @@ public final class TableExamples {
     DoubleSummaryStatistics labels = new DoubleSummaryStatistics();
     Map<Long, Integer> copies = new HashMap<>();
     float[] row = new float[stated.features().size() + 1];
-    double lowest = 1;
-    int lowestAt = 0;
+    NavigableMap<Double, Integer> lowest = new TreeMap<>(); // draws, with their rows
     for (int i = 0; i < usable.length; i++) {
       reading.read(usable[i], row);
       labels.accept(row[row.length - 1]);
@@ -65,15 +66,15 @@ public final class TableExamples {
       double draw =
           new CounterRandom(job.seed(), CounterRandom.deriveSeed(hash, copy)).nextDouble();
       held.set(i, draw < job.data().heldOutShare());
-      if (draw < lowest) {
-        lowest = draw;
-        lowestAt = i;
+      lowest.put(draw, i);
+      if (lowest.size() > Math.min(LEAST_ROWS, usable.length / 2)) {
+        lowest.pollLastEntry();
       }
     }
-    if (usable.length > 0
-        && (held.isEmpty() || (held.cardinality() == usable.length && job.rounds() > 0))) {
-      held.flip(lowestAt); // chance has left one side empty
+    if (held.cardinality() == usable.length && job.rounds() > 0) {
+      held.clear(); // chance has left nothing to train on
     }
+    lowest.values().forEach(held::set); // the report on a single row would be that row's label
     heldOut = held.stream().map(i -> usable[i]).toArray();
     training =
         IntStream.range(0, usable.length).filter(i -> !held.get(i)).map(i -> usable[i]).toArray();

@@ -318,7 +318,7 @@ public final class TableReading {
     }
     return begun.size() == 1
         ? Optional.of(begun.get(0))
-        : ClosestName.of(word, known).filter(name -> word.length() > 2);
+        : ClosestName.of(word, known).filter(name -> word.length() > 3);
   }
 
   private DataProblem at(Severity severity, int row, String message) {

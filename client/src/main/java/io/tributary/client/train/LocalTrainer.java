@@ -1,10 +1,11 @@
 package io.tributary.client.train;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -60,11 +61,12 @@ public interface LocalTrainer extends AutoCloseable {
 
   /**
    * Adds to the directory of a job's finished model what only this site has, such as a tokenizer.
-   *
-   * @return the model as it is at this site
    */
-  default ModelConfig equip(JobSpec job, Path directory) throws IOException {
-    return job.modelConfig();
+  default void equip(JobSpec job, Path directory) throws IOException {}
+
+  /** The job's model with this site's own scaling as it is now, if the job leaves any to sites. */
+  default Optional<TableConfig> scaledHere(JobSpec job) {
+    return Optional.empty();
   }
 
   /** Frees the engine. Called once, on any thread, when no task runs. */

@@ -5,7 +5,7 @@ import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableExamples;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
@@ -138,13 +138,16 @@ public final class ModelTrainer implements LocalTrainer {
   }
 
   @Override
-  public ModelConfig equip(JobSpec job, Path directory) throws IOException {
-    ModelConfig model = job.modelConfig();
-    if (model instanceof TableConfig table
-        && table.features().stream().anyMatch(feature -> feature.scale() != null)) {
-      return serving(job, data.get(0)).config();
-    }
-    if (model instanceof TextModelConfig text
+  public Optional<TableConfig> scaledHere(JobSpec job) {
+    List<Feature> features = job.data().features();
+    return features != null && features.stream().anyMatch(feature -> feature.scale() != null)
+        ? Optional.of(serving(job, data.get(0)).config())
+        : Optional.empty();
+  }
+
+  @Override
+  public void equip(JobSpec job, Path directory) throws IOException {
+    if (job.modelConfig() instanceof TextModelConfig text
         && watch != null
         && watch.tokenizer() != null
         && text.tokenizer().equals(data.get(0).tokenizer())) {
@@ -152,7 +155,6 @@ public final class ModelTrainer implements LocalTrainer {
           directory.resolve(ModelDirectory.TOKENIZER_FILE),
           out -> Files.copy(watch.tokenizer(), out));
     }
-    return model;
   }
 
   @Override

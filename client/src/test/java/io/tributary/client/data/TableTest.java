@@ -175,4 +175,15 @@ class TableTest {
           .containsKey("weight");
     }
   }
+
+  @Test
+  void noJobGetsAReportOnASingleRow() throws IOException {
+    assertThat(
+            examples(
+                    table("t.csv", HEAD + rows(0, 100), "", DataLimits.standard()),
+                    JOB.replace("0.3", "0.01"))
+                .heldOut()
+                .count())
+        .isEqualTo(10);
+  }
 }

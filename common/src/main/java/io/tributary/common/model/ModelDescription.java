@@ -1,7 +1,9 @@
 package io.tributary.common.model;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.Sha256;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -19,6 +21,8 @@ import java.util.stream.Stream;
  * @param external the tensors of a network that is not of the family
  * @param table columns, scaling and layers of a model of tables; three of the four are absent
  * @param classes the names of a text classifier's answers, if they are known
+ * @param checksum SHA-256 of {@code table} or {@code classes}: damage there would change every
+ *     answer, and no size would show it
  */
 public record ModelDescription(
     int formatVersion,
@@ -29,7 +33,8 @@ public record ModelDescription(
     RecurrentConfig recurrent,
     ExternalConfig external,
     TableConfig table,
-    List<String> classes) {
+    List<String> classes,
+    String checksum) {
   /** The only format so far: little-endian floats in layout order, nothing else. */
   public static final int FORMAT_VERSION = 1;
 
@@ -51,6 +56,15 @@ public record ModelDescription(
           "model is missing: it states the sizes; recurrent, table or external takes its place, one"
               + " of the four must be there");
     }
+    if (table != null || classes != null) {
+      String actual = Sha256.hex(ConfigReader.toCanonicalJson(table != null ? table : classes));
+      if (checksum != null && !checksum.equals(actual)) {
+        throw new IllegalArgumentException(
+            "checksum does not fit: columns or classes were changed or damaged; "
+                + ModelDirectory.FETCH_AGAIN);
+      }
+      checksum = actual;
+    }
     if (classes != null) {
       classes = List.copyOf(classes);
       if (model == null || !Objects.equals(model.head().classes(), classes.size())) {
@@ -71,6 +85,7 @@ public record ModelDescription(
         config instanceof RecurrentConfig recurrentConfig ? recurrentConfig : null,
         config instanceof ExternalConfig externalConfig ? externalConfig : null,
         config instanceof TableConfig tableConfig ? tableConfig : null,
+        null,
         null);
   }
 
@@ -78,7 +93,8 @@ public record ModelDescription(
   public ModelDescription naming(List<String> names) {
     return model == null
         ? this
-        : new ModelDescription(formatVersion, run, round, digest, model, null, null, null, names);
+        : new ModelDescription(
+            formatVersion, run, round, digest, model, null, null, null, names, null);
   }
 
   /** What the model is. */

@@ -35,6 +35,10 @@ public final class ModelDirectory {
   /** Name of the tokenizer of a model that reads no plain bytes. */
   public static final String TOKENIZER_FILE = "tokenizer.json";
 
+  static final String FETCH_AGAIN =
+      "fetch the model again (a client does that when it starts, if this directory under finished/"
+          + " is gone)";
+
   private static final String WEIGHTS_SUFFIX = ".f32";
   private static final String STATE_SUFFIX = ".state";
   private static final List<String> BLOB_SUFFIXES = List.of(WEIGHTS_SUFFIX, STATE_SUFFIX);
@@ -177,7 +181,7 @@ public final class ModelDirectory {
       return ConfigReader.readJson(json, ModelDescription.class, file.toString());
     } catch (NoSuchFileException e) {
       throw failed(
-          "%s holds no model (%s is missing): give the models directory of a coordinator's home"
+          "%s holds no model (%s is missing): give the models directory of a coordinator's home, or one under finished/ in a site's home, which appears when the job is completed"
               .formatted(directory, DESCRIPTION_FILE),
           e);
     } catch (IOException e) {
@@ -198,8 +202,7 @@ public final class ModelDirectory {
       String digest = scan(file, weights.length, weights);
       if (!digest.equals(description.digest())) {
         throw failed(
-            file + " has SHA-256 " + digest + ": the file was changed; fetch the model again",
-            null);
+            file + " has SHA-256 " + digest + ": the file was changed; " + FETCH_AGAIN, null);
       }
       return weights;
     } catch (IOException e) {

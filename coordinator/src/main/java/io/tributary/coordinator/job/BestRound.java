@@ -4,8 +4,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -13,8 +14,9 @@ import java.util.stream.Stream;
  * Which round of a job has the best model, and which one's is the finished model. Both follow from
  * the job's records alone, so a restart comes to the same.
  *
- * <p>Two rounds are compared on the sites that reported in both: a round is not better because a
- * difficult site was away.
+ * <p>Two rounds are compared on the sites that reported as many examples in both: a round is not
+ * better because a difficult site was away, or had other data. Random first weights are never the
+ * best.
  */
 public final class BestRound {
   private final JobSpec job;
@@ -31,7 +33,9 @@ public final class BestRound {
   public void add(RoundRecord record) {
     if (record.heldOut() != null) {
       latest = record;
-      if (record.heldOut().loss() != null
+      boolean trained = record.round() > 0 || job.model().initialWeights() != null;
+      if (trained
+          && record.heldOut().loss() != null
           && (best == null || loss(record, best) < loss(best, record))) {
         best = record;
       }
@@ -39,11 +43,13 @@ public final class BestRound {
   }
 
   private double loss(RoundRecord of, RoundRecord beside) {
-    Set<String> others =
-        reports(beside).map(RoundRecord.SiteLoss::site).collect(Collectors.toSet());
+    Map<String, Long> others =
+        reports(beside)
+            .collect(
+                Collectors.toMap(RoundRecord.SiteLoss::site, RoundRecord.SiteLoss::exampleCount));
     List<HeldOutLoss> shared =
         reports(of)
-            .filter(site -> others.contains(site.site()))
+            .filter(site -> site.exampleCount().equals(others.get(site.site())))
             .map(site -> new HeldOutLoss(site.loss() * site.exampleCount(), site.exampleCount()))
             .toList();
     return shared.isEmpty() ? of.heldOut().loss() : HeldOutLoss.together(shared, job).loss();
@@ -66,9 +72,32 @@ public final class BestRound {
         && latest.round() - best.round() >= job.stopAfter();
   }
 
-  /** What people should know if the last round of a completed job is not its best; else null. */
+  /** What people should know of a completed job's loss; null if nothing. */
   public String remark(boolean completed) {
-    if (!completed || best == null || best.round() == latest.round()) {
+    if (!completed || best == null) {
+      return null;
+    }
+    return Stream.of(earlierBest(), cutLoss(kept(true).orElseThrow()))
+        .filter(Objects::nonNull)
+        .reduce((one, other) -> one + "; " + other)
+        .orElse(null);
+  }
+
+  private static String cutLoss(RoundRecord kept) {
+    double plain =
+        reports(kept).mapToDouble(site -> site.loss() * site.exampleCount()).sum()
+            / reports(kept).mapToLong(RoundRecord.SiteLoss::exampleCount).sum();
+    return kept.heldOut().loss() == null || Math.abs(kept.heldOut().loss() - plain) <= plain / 10
+        ? null
+        : String.format(
+            Locale.ROOT,
+            "sites differ much, and the held-out loss is bounded against liars: as they reported"
+                + " it, it is %.4f (aggregation.max-share: none counts it so)",
+            plain);
+  }
+
+  private String earlierBest() {
+    if (best.round() == latest.round()) {
       return null;
     }
     String losses =

@@ -602,21 +602,35 @@ public final class JobRunner {
       end(JobState.COMPLETED, why);
     } else {
       RoundRules rules = context.spec().round();
-      whenDone(
-          context.models().finish(kept.round(), kept.modelDigest()),
-          model -> {
-            if (!isHalted()) {
-              evaluate(
-                  Kinds.with(
-                      evaluationPlan(rules.quorum(), rules.rejoinGraceMillis(), Optional.empty()),
-                      "round",
-                      kept.round()),
-                  model,
-                  again -> end(JobState.COMPLETED, why));
-            } else if (halt.filter(wanted -> !wanted.isPause()).isPresent()) {
-              end(JobState.COMPLETED, why); // nothing was left to stop
-            }
-          });
+      context
+          .pending()
+          .whenDone(
+              context.models().finish(kept.round(), kept.modelDigest()),
+              model -> {
+                if (!isHalted()) {
+                  evaluate(
+                      Kinds.with(
+                          evaluationPlan(
+                              rules.quorum(), rules.rejoinGraceMillis(), Optional.empty()),
+                          "round",
+                          kept.round()),
+                      model,
+                      again -> end(JobState.COMPLETED, why));
+                } else if (halt.filter(wanted -> !wanted.isPause()).isPresent()) {
+                  end(JobState.COMPLETED, why); // nothing was left to stop
+                }
+              },
+              // No round rests on that model, so its damage must not hold up the home's other jobs.
+              failure -> {
+                if (failure instanceof UserErrorException) {
+                  end(
+                      JobState.FAILED,
+                      "its best model, of round %s, is missing or damaged; that of round %s is kept. `tributary job clone` trains again"
+                          .formatted(kept.round(), newest.round()));
+                } else {
+                  cannotGoOn(failure);
+                }
+              });
     }
   }
 

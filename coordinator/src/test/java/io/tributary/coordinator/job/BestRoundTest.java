@@ -59,4 +59,14 @@ class BestRoundTest {
     assertThat(best.kept(true).orElseThrow().round()).isEqualTo(2);
     assertThat(best.remark(true)).contains("round 1 had the best", "keep: best");
   }
+
+  @Test
+  void randomFirstWeightsAreNeverTheBest() {
+    assertThat(
+            new BestRound(JOB, List.of(round(0, 1), round(1, 2), round(2, 3)))
+                .kept(true)
+                .orElseThrow()
+                .round())
+        .isEqualTo(1);
+  }
 }

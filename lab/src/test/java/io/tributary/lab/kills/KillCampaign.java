@@ -12,6 +12,7 @@ import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -23,6 +24,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One run of a small job by real processes over real TLS, during which any of them may be killed
@@ -65,9 +68,13 @@ final class KillCampaign implements AutoCloseable {
                     "-Xmx64m",
                     "-XX:+UseSerialGC",
                     "-XX:TieredStopAtLevel=1",
-                    "-Xshare:auto",
+                    // As the launcher starts them: loading classes is most of a short life.
+                    "-XX:SharedArchiveFile=" + distributed(".jsa"),
+                    "-Xlog:disable",
                     "-cp",
-                    System.getProperty("java.class.path"),
+                    distributed(".jar")
+                        + File.pathSeparator
+                        + System.getProperty("java.class.path"),
                     KillableMain.class.getName())));
   }
 
@@ -231,5 +238,16 @@ final class KillCampaign implements AutoCloseable {
   @Override
   public void close() {
     federation.close();
+  }
+
+  private static String distributed(String ending) throws IOException {
+    try (Stream<Path> files =
+        Files.list(Path.of(System.getProperty("tributary.dist"), "lib").normalize())) {
+      return files
+          .map(Path::toString)
+          .filter(name -> name.endsWith(ending))
+          .sorted()
+          .collect(Collectors.joining(File.pathSeparator));
+    }
   }
 }

@@ -10,7 +10,6 @@ import org.nd4j.autodiff.samediff.SDVariable;
 import org.nd4j.linalg.api.buffer.DataType;
 import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.api.ops.DynamicCustomOp;
-import org.nd4j.linalg.api.shape.Shape;
 import org.nd4j.linalg.factory.Nd4j;
 
 /**
@@ -33,9 +32,13 @@ final class CpuKernels {
   }
 
   private static boolean isPlain(INDArray array) {
+    long stride = 1;
+    for (int axis = array.rank() - 1; axis >= 0; stride *= array.size(axis--)) {
+      if (array.size(axis) > 1 && array.stride(axis) != stride) {
+        return false;
+      }
+    }
     return serve(array.dataType())
-        && array.ordering() == 'c'
-        && Shape.hasDefaultStridesForShape(array)
         && array.data().originalOffset() == 0
         && array.length() < Integer.MAX_VALUE / Float.BYTES;
   }
