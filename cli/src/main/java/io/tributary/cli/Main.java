@@ -3,8 +3,6 @@ package io.tributary.cli;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import java.io.PrintWriter;
-import java.nio.charset.Charset;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,10 +38,8 @@ public final class Main {
   /** Runs a command under the rules of this program, and leaves with its exit code. */
   public static void start(CommandLine commandLine, String... arguments) {
     LiveLine.begin(arguments);
-    // The streams are the live line's from here on, and a command may have taken the former ones.
-    commandLine
-        .setOut(new PrintWriter(System.out, true, Charset.defaultCharset()))
-        .setErr(new PrintWriter(System.err, true, Charset.defaultCharset()));
+    // The streams are the live line's now. A strategy keeps those of when it was made.
+    commandLine.setExecutionStrategy(new CommandLine.RunLast());
     int exitCode = run(commandLine, arguments);
     LiveLine.finish();
     System.exit(exitCode);
