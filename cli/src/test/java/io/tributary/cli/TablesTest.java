@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -232,9 +233,14 @@ class TablesTest {
     ear.start();
     logger.addAppender(ear);
     open.push(() -> logger.detachAppender(ear));
+    Path records = Path.of(summary.modelDirectory()).resolveSibling("rounds.jsonl");
+    List<String> lines = Files.readAllLines(records);
+    Files.write(
+        records, lines.subList(0, lines.size() - 1)); // as a kill at the job's end leaves it
     serve();
     start("north");
     assertThat(said.take()).contains("not those that the signed log names");
+    assertThat(Files.readAllLines(records)).isEqualTo(lines);
     assertThat(home).isEmptyDirectory();
     closeAll();
 

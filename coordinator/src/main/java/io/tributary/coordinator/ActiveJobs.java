@@ -16,6 +16,7 @@ import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.store.CoordinatorHome;
@@ -37,6 +38,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The jobs that are being worked on side by side, and the sites that they share: puts each job
@@ -44,6 +47,8 @@ import java.util.function.Consumer;
  * #uploads}.
  */
 final class ActiveJobs {
+  private static final Logger LOG = LoggerFactory.getLogger(ActiveJobs.class);
+
   /** How long a job may have the turn, and see every site, without beginning anything. */
   static final long TURN_MILLIS = 2_000;
 
@@ -271,6 +276,16 @@ final class ActiveJobs {
                         find(row.runId())
                             .ifPresent(
                                 job -> job.runner().uploadAdvanced(site, task, done, total))));
+  }
+
+  /** Brings {@code rounds.jsonl} of a job that ended before this start level with the ledger. */
+  void completeRecords(JobRow row) {
+    Path file = CoordinatorHome.job(home, row.name()).rounds();
+    try {
+      LedgerRoundJournal.complete(row.runId(), ledger, file);
+    } catch (IOException | LedgerException e) {
+      LOG.warn("job={} {} may lack records: {}", row.name(), file, e.toString());
+    }
   }
 
   /** Erases what an ended job still has on disk, but for its models and what is to be kept. */

@@ -242,6 +242,7 @@ final class JobQueue implements Jobs {
             row.name(),
             row.name());
       } else if (row.state().isEnded()) {
+        active.completeRecords(row);
         clearAway(row); // a crash may have come between a job's end and its clearing up
       }
     }

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
@@ -63,6 +64,19 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
     LedgerRoundJournal journal = new LedgerRoundJournal(runId, ledger, file, pool, crash);
     journal.rewrite();
     return journal;
+  }
+
+  /**
+   * Completes the copy of an ended job: a crash may have come between its end and its last line.
+   */
+  public static void complete(String runId, Ledger ledger, Path file) throws IOException {
+    long bytes =
+        ledger.records(runId).stream()
+            .mapToLong(json -> json.getBytes(StandardCharsets.UTF_8).length + 1)
+            .sum();
+    if (Files.exists(file) && Files.size(file) != bytes) {
+      new LedgerRoundJournal(runId, ledger, file, Runnable::run, CrashPoint.NONE).rewrite();
+    }
   }
 
   @Override
