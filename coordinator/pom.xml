@@ -60,7 +60,6 @@
     <dependency>
       <groupId>io.tributary</groupId>
       <artifactId>tributary-certs</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

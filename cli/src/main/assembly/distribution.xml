@@ -35,8 +35,12 @@
   </dependencySets>
   <fileSets>
     <fileSet>
-      <directory>src/main/dist</directory>
-      <outputDirectory>/</outputDirectory>
+      <directory>src/main/dist/deploy</directory>
+      <outputDirectory>deploy</outputDirectory>
+    </fileSet>
+    <fileSet>
+      <directory>src/main/dist/bin</directory>
+      <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </fileSet>
     <fileSet>
@@ -66,6 +70,7 @@
       <includes>
         <include>LICENSE</include>
         <include>README.md</include>
+        <include>docs/**</include>
       </includes>
     </fileSet>
   </fileSets>

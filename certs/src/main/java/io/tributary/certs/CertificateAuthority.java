@@ -1,5 +1,7 @@
 package io.tributary.certs;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.certs.CertificateIssuer.Issued;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
@@ -11,17 +13,15 @@ import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
-import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 
 /**
@@ -29,7 +29,8 @@ import java.util.List;
  * runs and what the demo uses.
  *
  * <pre>
- * DIRECTORY/ca.pem  ca-key.pem               the root; its key stays here
+ * DIRECTORY/ca.pem  ca-key.pem               the root; its key may be kept elsewhere
+ *           issuer.pem -key.pem            issues for sites: see {@link SiteRegister}
  *           coordinator.pem  -key.pem        the coordinator's TLS identity
  *           receipts.pem  -key.pem           what the coordinator signs receipts with
  *           sites/NAME/site.pem  -key.pem  ca.pem   all that site NAME gets
@@ -43,6 +44,9 @@ public final class CertificateAuthority {
   private final Path directory;
   private final Clock clock;
   private final CertificateIssuer issuer;
+  private final Validity validity;
+  private final Path rootKey;
+  private final SiteRegister register;
 
   /**
    * Names an authority; nothing is read or written yet.
@@ -52,7 +56,18 @@ public final class CertificateAuthority {
    * @param validity how long what it issues lives
    */
   public CertificateAuthority(Path directory, Clock clock, Validity validity) {
+    this(directory, directory.resolve(CertificateFiles.ROOT_KEY), clock, validity);
+  }
+
+  /**
+   * The same with the root's key in another place; only {@link #init} and {@link #renewCoordinator}
+   * need it.
+   */
+  public CertificateAuthority(Path directory, Path rootKey, Clock clock, Validity validity) {
     this.directory = directory;
+    this.rootKey = rootKey;
+    this.validity = validity;
+    this.register = new SiteRegister(directory, clock);
     this.clock = clock;
     this.issuer = new CertificateIssuer(new SecureRandom(), clock, validity);
   }
@@ -71,7 +86,7 @@ public final class CertificateAuthority {
   }
 
   /**
-   * Makes a root, a coordinator certificate and a receipt-signing certificate.
+   * Makes a root, the issuer of sites, a coordinator certificate and a receipt-signing certificate.
    *
    * @param hosts the names and addresses sites will dial
    * @param force whether existing files may be replaced; every certificate the old root issued
@@ -84,12 +99,14 @@ public final class CertificateAuthority {
     List<Path> targets =
         under(
             directory,
-            CertificateFiles.ROOT_KEY,
             CertificateFiles.COORDINATOR_KEY,
             CertificateFiles.RECEIPTS_KEY,
             CertificateFiles.ROOT,
             CertificateFiles.COORDINATOR,
-            CertificateFiles.RECEIPTS);
+            CertificateFiles.RECEIPTS,
+            CertificateFiles.ISSUER_KEY,
+            CertificateFiles.ISSUER);
+    targets.add(0, rootKey);
     requireWritable(
         targets,
         force,
@@ -100,14 +117,20 @@ public final class CertificateAuthority {
     Issued root = issuer.root();
     Issued coordinator = issuer.coordinator(root, hosts);
     Issued receipts = issuer.receipts(root);
-    return write(
-        List.of(
-            key(targets.get(0), root.key()),
-            key(targets.get(1), coordinator.key()),
-            key(targets.get(2), receipts.key()),
-            certificate(targets.get(3), root.certificate()),
-            certificate(targets.get(4), coordinator.certificate()),
-            certificate(targets.get(5), receipts.certificate())));
+    Issued intermediate = issuer.issuer(root);
+    List<Path> written =
+        write(
+            List.of(
+                key(targets.get(0), root.key()),
+                key(targets.get(1), coordinator.key()),
+                key(targets.get(2), receipts.key()),
+                certificate(targets.get(3), root.certificate()),
+                certificate(targets.get(4), coordinator.certificate()),
+                certificate(targets.get(5), receipts.certificate()),
+                key(targets.get(6), intermediate.key()),
+                certificate(targets.get(7), intermediate.certificate())));
+    register.begin(intermediate);
+    return written;
   }
 
   /**
@@ -163,8 +186,7 @@ public final class CertificateAuthority {
    * must not have.
    *
    * @param outDirectory where the files go; made if missing
-   * @param force whether existing files may be replaced; the old certificate stays valid until it
-   *     expires
+   * @param force whether existing files may be replaced; the site's earlier key is revoked
    * @return the files written
    * @throws UserErrorException REFUSED when a file exists and {@code force} is false; FAILED when
    *     the authority is missing, unreadable or out of date, or the directory cannot be written
@@ -175,13 +197,18 @@ public final class CertificateAuthority {
             outDirectory, CertificateFiles.SITE_KEY, CertificateFiles.SITE, CertificateFiles.ROOT);
     requireElsewhere(outDirectory);
     requireWritable(targets, force, "choose another directory, or pass --force to replace them");
-    Issued root = readRoot();
-    Issued issued = issuer.site(root, site);
+    X509Certificate root = TlsMaterial.loadRoot(directory.resolve(CertificateFiles.ROOT));
+    KeyPair pair = CertificateIssuer.siteKey();
+    // Signed when its file is open: a directory that cannot be written must not cost a site its
+    // key.
+    Entry chain =
+        new Entry(
+            targets.get(1),
+            Access.SHARED,
+            out -> out.write(PemFiles.pem(register.sign(site, pair.getPublic(), validity.site()))));
+    register.requireIssuer();
     return write(
-        List.of(
-            key(targets.get(0), issued.key()),
-            certificate(targets.get(1), issued.certificate()),
-            certificate(targets.get(2), root.certificate())));
+        List.of(key(targets.get(0), pair.getPrivate()), chain, certificate(targets.get(2), root)));
   }
 
   /** Returns where {@link #issueSite(SiteName, boolean)} puts a site's files. */
@@ -191,25 +218,10 @@ public final class CertificateAuthority {
 
   private Issued readRoot() {
     Path file = directory.resolve(CertificateFiles.ROOT);
-    Path keyFile = directory.resolve(CertificateFiles.ROOT_KEY);
-    X509Certificate certificate = PemFiles.certificates(file).get(0);
-    PrivateKey key = PemFiles.privateKey(keyFile, certificate.getPublicKey().getAlgorithm());
-    if (certificate.getBasicConstraints() == -1) {
-      throw failed(file + " is not a certificate authority's certificate", null);
+    if (Files.exists(file) && Files.notExists(rootKey)) {
+      throw failed(rootKey + " is missing: this needs the root's key; name its file by --root-key");
     }
-    if (clock.instant().isAfter(certificate.getNotAfter().toInstant())) {
-      throw failed(
-          file
-              + " expired at "
-              + certificate.getNotAfter().toInstant()
-              + ": make a new authority with `tributary certs init`",
-          null);
-    }
-    if (!TlsMaterial.belongTogether(key, certificate.getPublicKey())) {
-      throw failed(
-          keyFile + " is not the key of " + file + ": restore both from the same backup", null);
-    }
-    return new Issued(certificate, key);
+    return Issued.read(file, rootKey, clock);
   }
 
   private static List<Path> under(Path directory, String... names) {
@@ -275,34 +287,11 @@ public final class CertificateAuthority {
   }
 
   private static Entry key(Path target, PrivateKey key) {
-    byte[] pem = pem("PRIVATE KEY", key.getEncoded());
+    byte[] pem = PemFiles.pem("PRIVATE KEY", key.getEncoded());
     return new Entry(target, Access.OWNER_ONLY, out -> out.write(pem));
   }
 
   private static Entry certificate(Path target, X509Certificate certificate) {
-    try {
-      byte[] pem = pem("CERTIFICATE", certificate.getEncoded());
-      return new Entry(target, Access.SHARED, out -> out.write(pem));
-    } catch (CertificateEncodingException e) {
-      throw new IllegalStateException("a certificate just made cannot be encoded", e);
-    }
-  }
-
-  /** RFC 7468: lines of 64 characters. */
-  private static byte[] pem(String label, byte[] der) {
-    Base64.Encoder lines = Base64.getMimeEncoder(64, new byte[] {'\n'});
-    String text =
-        "-----BEGIN "
-            + label
-            + "-----\n"
-            + lines.encodeToString(der)
-            + "\n-----END "
-            + label
-            + "-----\n";
-    return text.getBytes(StandardCharsets.US_ASCII);
-  }
-
-  private static UserErrorException failed(String message, Throwable cause) {
-    return new UserErrorException(Kind.FAILED, message, cause);
+    return new Entry(target, Access.SHARED, out -> out.write(PemFiles.pem(List.of(certificate))));
   }
 }

@@ -1,13 +1,20 @@
 package io.tributary.certs;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.common.tls.CertificateRole;
+import io.tributary.common.tls.Certificates;
+import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsMaterial;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
@@ -17,21 +24,25 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Date;
 import java.util.HexFormat;
+import java.util.Map;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.CRLNumber;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
@@ -57,9 +68,27 @@ final class CertificateIssuer {
   }
 
   /** A certificate and its key. */
-  record Issued(X509Certificate certificate, PrivateKey key) {}
+  record Issued(X509Certificate certificate, PrivateKey key) {
+    /** Reads a root or an intermediate that can issue now. */
+    static Issued read(Path file, Path keyFile, Clock clock) {
+      X509Certificate certificate = TlsMaterial.loadRoot(file);
+      PrivateKey key = PemFiles.privateKey(keyFile, certificate.getPublicKey().getAlgorithm());
+      if (clock.instant().isAfter(Certificates.end(certificate))) {
+        throw failed(
+            "%s expired at %s: make a new authority with `tributary certs init`"
+                .formatted(file, Certificates.end(certificate)));
+      }
+      if (!TlsMaterial.belongTogether(key, certificate.getPublicKey())) {
+        throw failed(
+            keyFile + " is not the key of " + file + ": restore both from the same backup");
+      }
+      return new Issued(certificate, key);
+    }
+  }
 
-  /** Makes a root: P-384, signs certificates and revocation lists, and end entities only. */
+  /**
+   * Makes a root: P-384, signs certificates and revocation lists, with one intermediate below it.
+   */
   Issued root() {
     return checked(
         () -> {
@@ -68,22 +97,94 @@ final class CertificateIssuer {
           byte[] label = new byte[ROOT_LABEL_BYTES];
           random.nextBytes(label);
           X500Name name = name("Tributary root " + HexFormat.of().formatHex(label));
-          X509v3CertificateBuilder builder = builder(name, name, pair, validity.root(), null);
-          JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
-          builder
-              .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
-              .addExtension(
-                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
-              .addExtension(
-                  Extension.subjectKeyIdentifier,
-                  false,
-                  identifiers.createSubjectKeyIdentifier(pair.getPublic()))
-              .addExtension(
-                  Extension.authorityKeyIdentifier,
-                  false,
-                  identifiers.createAuthorityKeyIdentifier(pair.getPublic()));
-          return new Issued(sign(builder, pair.getPrivate()), pair.getPrivate());
+          return new Issued(
+              sign(
+                  authority(
+                      builder(name, name, pair.getPublic(), validity.root(), null),
+                      1,
+                      pair.getPublic(),
+                      pair.getPublic()),
+                  pair.getPrivate()),
+              pair.getPrivate());
         });
+  }
+
+  /**
+   * Makes the intermediate: it lives as long as the root, and what it signs is good as a site only.
+   */
+  Issued issuer(Issued root) {
+    return checked(
+        () -> {
+          KeyPair pair = siteKey();
+          X500Name name = name(Certificates.owner(root.certificate()).replace("root", "issuer"));
+          X509v3CertificateBuilder builder =
+              builder(
+                      subject(root),
+                      name,
+                      pair.getPublic(),
+                      validity.root(),
+                      Certificates.end(root.certificate()))
+                  .addExtension(
+                      Extension.extendedKeyUsage,
+                      false,
+                      new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth));
+          return new Issued(
+              sign(
+                  authority(builder, 0, pair.getPublic(), root.certificate().getPublicKey()),
+                  root.key()),
+              pair.getPrivate());
+        });
+  }
+
+  private static X509v3CertificateBuilder authority(
+      X509v3CertificateBuilder builder, int pathLength, PublicKey own, PublicKey above)
+      throws GeneralSecurityException, IOException {
+    JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
+    return builder
+        .addExtension(Extension.basicConstraints, true, new BasicConstraints(pathLength))
+        .addExtension(
+            Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
+        .addExtension(
+            Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(own))
+        .addExtension(
+            Extension.authorityKeyIdentifier,
+            false,
+            identifiers.createAuthorityKeyIdentifier(above));
+  }
+
+  /** Makes a revocation list, DER, of serial numbers and when each was revoked. */
+  byte[] revocations(Issued issuer, Map<BigInteger, Instant> revoked, Duration life) {
+    return checked(
+        () -> {
+          X509v2CRLBuilder list =
+              new X509v2CRLBuilder(
+                      subject(issuer), Date.from(clock.instant().minus(Validity.CLOCK_SKEW)))
+                  .setNextUpdate(Date.from(clock.instant().plus(life)))
+                  .addExtension(
+                      Extension.cRLNumber, false, new CRLNumber(BigInteger.valueOf(clock.millis())))
+                  .addExtension(
+                      Extension.authorityKeyIdentifier,
+                      false,
+                      new JcaX509ExtensionUtils()
+                          .createAuthorityKeyIdentifier(issuer.certificate().getPublicKey()));
+          revoked.forEach(
+              (serial, at) ->
+                  list.addCRLEntry(
+                      serial, Date.from(at), org.bouncycastle.asn1.x509.CRLReason.unspecified));
+          return list.build(signer(issuer.key())).getEncoded();
+        });
+  }
+
+  private static X500Name subject(Issued authority) {
+    return X500Name.getInstance(authority.certificate().getSubjectX500Principal().getEncoded());
+  }
+
+  static ContentSigner signer(PrivateKey key) throws OperatorCreationException {
+    return new JcaContentSignerBuilder("SHA384withECDSA").build(key);
+  }
+
+  static KeyPair siteKey() {
+    return checked(() -> ellipticCurve("secp256r1"));
   }
 
   Issued coordinator(Issued root, HostNames hosts) {
@@ -97,16 +198,12 @@ final class CertificateIssuer {
                 hosts.subjectAlternativeNames()));
   }
 
-  Issued site(Issued root, SiteName site) {
+  X509Certificate site(Issued issuer, SiteName site, PublicKey key, Duration life) {
     GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, site.uri().toString());
     return checked(
         () ->
             endEntity(
-                root,
-                ellipticCurve("secp256r1"),
-                site.value(),
-                CertificateRole.SITE,
-                new GeneralNames(uri)));
+                issuer, key, life, site.value(), CertificateRole.SITE, new GeneralNames(uri)));
   }
 
   /** Makes the receipt signer's certificate: Ed25519, and of no use in TLS. */
@@ -124,15 +221,21 @@ final class CertificateIssuer {
   private Issued endEntity(
       Issued root, KeyPair pair, String commonName, CertificateRole role, GeneralNames names)
       throws GeneralSecurityException, IOException, OperatorCreationException {
-    X500Name issuer =
-        X500Name.getInstance(root.certificate().getSubjectX500Principal().getEncoded());
+    return new Issued(
+        endEntity(root, pair.getPublic(), validity.leaf(), commonName, role, names),
+        pair.getPrivate());
+  }
+
+  private X509Certificate endEntity(
+      Issued root,
+      PublicKey key,
+      Duration life,
+      String commonName,
+      CertificateRole role,
+      GeneralNames names)
+      throws GeneralSecurityException, IOException, OperatorCreationException {
     X509v3CertificateBuilder builder =
-        builder(
-            issuer,
-            name(commonName),
-            pair,
-            validity.leaf(),
-            root.certificate().getNotAfter().toInstant());
+        builder(subject(root), name(commonName), key, life, Certificates.end(root.certificate()));
     JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
     KeyPurposeId purpose =
         KeyPurposeId.getInstance(new ASN1ObjectIdentifier(role.extendedKeyUsage()));
@@ -144,9 +247,7 @@ final class CertificateIssuer {
             role == CertificateRole.RECEIPTS,
             new ExtendedKeyUsage(purpose))
         .addExtension(
-            Extension.subjectKeyIdentifier,
-            false,
-            identifiers.createSubjectKeyIdentifier(pair.getPublic()))
+            Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(key))
         .addExtension(
             Extension.authorityKeyIdentifier,
             false,
@@ -155,23 +256,18 @@ final class CertificateIssuer {
     if (names != null) {
       builder.addExtension(Extension.subjectAlternativeName, false, names);
     }
-    return new Issued(sign(builder, root.key()), pair.getPrivate());
+    return sign(builder, root.key());
   }
 
   private X509v3CertificateBuilder builder(
-      X500Name issuer, X500Name subject, KeyPair pair, Duration life, Instant noLaterThan) {
+      X500Name issuer, X500Name subject, PublicKey key, Duration life, Instant noLaterThan) {
     Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS); // all that X.509 can say
     Instant end = now.plus(life);
     if (noLaterThan != null && end.isAfter(noLaterThan)) {
       end = noLaterThan; // a leaf that outlives its root would only seem valid
     }
     return new JcaX509v3CertificateBuilder(
-        issuer,
-        serial(),
-        Date.from(now.minus(Validity.CLOCK_SKEW)),
-        Date.from(end),
-        subject,
-        pair.getPublic());
+        issuer, serial(), Date.from(now.minus(Validity.CLOCK_SKEW)), Date.from(end), subject, key);
   }
 
   /** 128 random bits, positive and never zero, in at most 17 of the 20 octets allowed. */
@@ -181,29 +277,28 @@ final class CertificateIssuer {
 
   private X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key)
       throws GeneralSecurityException, OperatorCreationException {
-    return new JcaX509CertificateConverter()
-        .getCertificate(builder.build(new JcaContentSignerBuilder("SHA384withECDSA").build(key)));
+    return new JcaX509CertificateConverter().getCertificate(builder.build(signer(key)));
   }
 
-  private KeyPair ellipticCurve(String curve) throws GeneralSecurityException {
+  private static KeyPair ellipticCurve(String curve) throws GeneralSecurityException {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-    generator.initialize(new ECGenParameterSpec(curve), random);
+    generator.initialize(new ECGenParameterSpec(curve));
     return generator.generateKeyPair();
   }
 
-  private static X500Name name(String commonName) {
+  static X500Name name(String commonName) {
     return new X500NameBuilder(BCStyle.INSTANCE)
         .addRDN(BCStyle.O, "Tributary")
         .addRDN(BCStyle.CN, commonName)
         .build();
   }
 
-  private interface Making {
-    Issued make() throws GeneralSecurityException, IOException, OperatorCreationException;
+  interface Making<T> {
+    T make() throws GeneralSecurityException, IOException, OperatorCreationException;
   }
 
   /** Every algorithm used is in every Java 17, so a failure is no fault of the user's. */
-  private static Issued checked(Making making) {
+  static <T> T checked(Making<T> making) {
     try {
       return making.make();
     } catch (GeneralSecurityException | IOException | OperatorCreationException e) {

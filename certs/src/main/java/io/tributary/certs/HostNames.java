@@ -6,8 +6,10 @@ import io.tributary.common.config.UserErrorException.Kind;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -78,6 +80,27 @@ public record HostNames(List<String> values) {
   /** Returns these names and those. */
   public HostNames and(HostNames others) {
     return new HostNames(Stream.concat(values.stream(), others.values.stream()).toList());
+  }
+
+  /** The first name that another machine could dial, or else the first that this one could. */
+  public Optional<String> first() {
+    return values.stream()
+        .filter(name -> !name.startsWith("*"))
+        .min(Comparator.comparing(LOCAL::cover))
+        .map(name -> name.contains(":") ? "[" + name + "]" : name);
+  }
+
+  /** Whether a site that dials this host accepts a certificate with these names. */
+  public boolean cover(String host) {
+    String name = withoutBrackets(host);
+    return isAddress(name)
+        ? List.of(subjectAlternativeNames().getNames())
+            .contains(new GeneralName(GeneralName.iPAddress, name))
+        : values.stream()
+            .anyMatch(
+                own ->
+                    own.equalsIgnoreCase(name)
+                        || own.equalsIgnoreCase(name.replaceFirst("^[^.]+", "*")));
   }
 
   /** Returns the extension's value. */

@@ -1,24 +1,36 @@
 package io.tributary.certs;
 
+import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.tls.Certificates;
 import java.time.Duration;
 
 /**
  * How long certificates live.
  *
  * @param root life of the root, at least that of a leaf and at most {@link #LONGEST_DAYS}
- * @param leaf life of coordinator, receipt and site certificates, at least one minute
+ * @param leaf life of the coordinator's and the receipt signer's certificates, at least one minute
+ * @param site life of a site's, at least a second; each renewal lives as long again
  */
-public record Validity(Duration root, Duration leaf) {
+public record Validity(Duration root, Duration leaf, Duration site) {
   /** No certificate lives longer. */
   public static final int LONGEST_DAYS = 36_500;
 
-  /** Ten years for the root; 397 days for the rest, what public authorities may give at most. */
-  public static final Validity DEFAULT = new Validity(Duration.ofDays(3650), Duration.ofDays(397));
+  /**
+   * Ten years for the root; 397 days for the coordinator, as public authorities give; 30 for a
+   * site.
+   */
+  public static final Validity DEFAULT =
+      new Validity(Duration.ofDays(3650), Duration.ofDays(397), Duration.ofDays(30));
 
   /** Certificates begin this much in the past, for machines whose clocks run behind. */
-  public static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
+  public static final Duration CLOCK_SKEW = Certificates.CLOCK_SKEW;
+
+  /** One life for all but the root. */
+  public Validity(Duration root, Duration leaf) {
+    this(root, leaf, leaf);
+  }
 
   /**
    * Checks the bounds.
@@ -42,5 +54,6 @@ public record Validity(Duration root, Duration leaf) {
               + LONGEST_DAYS
               + " days");
     }
+    Checks.range("seconds of a site's certificate", site.toSeconds(), 1, root.toSeconds());
   }
 }

@@ -44,7 +44,7 @@ class CertificateAuthorityTest {
 
   @Test
   void laysOutEveryFileWithKeysForTheOwnerOnly() throws IOException {
-    assertThat(authority().init(HostNames.LOCAL, false)).hasSize(6).allMatch(Files::exists);
+    assertThat(authority().init(HostNames.LOCAL, false)).hasSize(8).allMatch(Files::exists);
     assertThat(authority().issueSite(NORTH, false)).hasSize(3).allMatch(Files::exists);
     assertThat(contents().keySet())
         .containsExactly(
@@ -52,6 +52,11 @@ class CertificateAuthorityTest {
             "ca.pem",
             "coordinator-key.pem",
             "coordinator.pem",
+            "crl.pem",
+            "issued/north.pem",
+            "issuer-key.pem",
+            "issuer.pem",
+            "lock",
             "receipts-key.pem",
             "receipts.pem",
             "sites/north/ca.pem",
@@ -96,7 +101,7 @@ class CertificateAuthorityTest {
       assertThat(files.map(file -> file.getFileName().toString()))
           .containsExactlyInAnyOrder("ca.pem", "site.pem", "site-key.pem");
     }
-    assertThat(TlsMaterial.loadSite(out, CLOCK).chain()).hasSize(1);
+    assertThat(TlsMaterial.loadSite(out, CLOCK).chain()).hasSize(2);
   }
 
   @Test
@@ -164,12 +169,12 @@ class CertificateAuthorityTest {
             () ->
                 new CertificateAuthority(directory(), later, Validity.DEFAULT)
                     .issueSite(NORTH, false))
-        .contains("ca.pem expired at");
+        .contains("issuer.pem expired at");
     Files.copy(
         directory().resolve("coordinator-key.pem"),
         directory().resolve("ca-key.pem"),
         StandardCopyOption.REPLACE_EXISTING);
-    assertFailed(() -> authority().issueSite(NORTH, false))
+    assertFailed(() -> authority().renewCoordinator(HostNames.LOCAL))
         .contains("ca-key.pem is not the key of");
     assertThat(authority().siteDirectory(NORTH)).doesNotExist();
   }

@@ -44,9 +44,9 @@ class CertificateIssuerTest {
   private final Issued root = issuer.root();
 
   @Test
-  void rootSignsEndEntitiesAndNothingElse() throws Exception {
+  void rootAllowsOneIntermediate() throws Exception {
     X509Certificate certificate = root.certificate();
-    assertThat(certificate.getBasicConstraints()).isZero(); // a CA with path length 0
+    assertThat(certificate.getBasicConstraints()).isOne();
     assertThat(usages(certificate)).containsExactly(5, 6); // keyCertSign, cRLSign
     assertThat(certificate.getExtendedKeyUsage()).isNull();
     assertThat(certificate.getCriticalExtensionOIDs())
@@ -82,7 +82,12 @@ class CertificateIssuerTest {
 
   @Test
   void siteIsNamedByOneUri() throws Exception {
-    X509Certificate certificate = issuer.site(root, new SiteName("north")).certificate();
+    X509Certificate certificate =
+        issuer.site(
+            root,
+            new SiteName("north"),
+            CertificateIssuer.siteKey().getPublic(),
+            Validity.DEFAULT.leaf());
     assertEndEntity(certificate, CertificateRole.SITE);
     assertThat(certificate.getExtendedKeyUsage()).containsExactly("1.3.6.1.5.5.7.3.2");
     assertThat(curveBits(certificate)).isEqualTo(256);
@@ -122,8 +127,11 @@ class CertificateIssuerTest {
     Clock late = Clock.fixed(NOW.plus(Duration.ofDays(3600)), ZoneOffset.UTC);
     X509Certificate certificate =
         new CertificateIssuer(new SecureRandom(), late, Validity.DEFAULT)
-            .site(root, new SiteName("late"))
-            .certificate();
+            .site(
+                root,
+                new SiteName("late"),
+                CertificateIssuer.siteKey().getPublic(),
+                Validity.DEFAULT.leaf());
     assertThat(certificate.getNotAfter()).isEqualTo(root.certificate().getNotAfter());
   }
 

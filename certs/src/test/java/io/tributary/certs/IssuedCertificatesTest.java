@@ -1,6 +1,7 @@
 package io.tributary.certs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -44,6 +45,7 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -109,7 +111,14 @@ class IssuedCertificatesTest {
     TlsMaterial coordinator =
         material(
             CertificateRole.COORDINATOR, root, issuer(CLOCK).coordinator(root, HostNames.LOCAL));
-    TlsMaterial old = material(CertificateRole.SITE, root, then.site(root, NORTH));
+    KeyPair pair = CertificateIssuer.siteKey();
+    TlsMaterial old =
+        material(
+            CertificateRole.SITE,
+            root,
+            new Issued(
+                then.site(root, NORTH, pair.getPublic(), Validity.DEFAULT.leaf()),
+                pair.getPrivate()));
     Verdicts verdicts = shakeHands(provider, coordinator, old, "localhost");
     assertThat(refusal(verdicts.atCoordinator())).contains("its certificate expired at");
   }
@@ -162,6 +171,29 @@ class IssuedCertificatesTest {
         new TlsMaterial(CertificateRole.SITE, receipts.root(), receipts.chain(), receipts.key());
     Verdicts verdicts = shakeHands(provider, coordinator(), mixed, "localhost");
     assertThat(verdicts.atCoordinator()).isInstanceOf(PeerGate.Refused.class);
+  }
+
+  @ParameterizedTest
+  @MethodSource("providers")
+  void theIssuersKeyMakesNoCoordinator(TlsProvider provider) {
+    Issued stolen =
+        Issued.read(
+            temporary.resolve("ours/issuer.pem"), temporary.resolve("ours/issuer-key.pem"), CLOCK);
+    Issued forged = issuer(CLOCK).coordinator(stolen, HostNames.LOCAL);
+    TlsMaterial impostor =
+        new TlsMaterial(
+            CertificateRole.COORDINATOR,
+            coordinator().root(),
+            List.of(forged.certificate(), stolen.certificate()),
+            forged.key());
+    assertThat(refusal(shakeHands(provider, impostor, site("ours"), "localhost").atSite()))
+        .contains("may not issue a coordinator's");
+  }
+
+  @Test
+  void postQuantumFailsClosedWithoutBoringSsl() {
+    assertThatThrownBy(() -> TlsContexts.forSite(site("ours"), TlsProvider.JDK, true))
+        .hasMessageContaining("needs BoringSSL");
   }
 
   private static CertificateIssuer issuer(Clock clock) {

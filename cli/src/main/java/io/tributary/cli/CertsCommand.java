@@ -1,41 +1,97 @@
 package io.tributary.cli;
 
+import static io.tributary.common.config.UserErrorException.failed;
+import static io.tributary.common.config.UserErrorException.refused;
+import static io.tributary.common.config.UserErrorException.usage;
+
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
+import io.tributary.certs.SigningRequest;
+import io.tributary.certs.SiteRegister;
 import io.tributary.certs.Validity;
+import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.wire.Route;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code tributary certs}: a federation's own certificates, made on one machine. */
+/** {@code tributary certs}: a federation's own certificates, from the root to a revocation. */
 @Command(
     name = "certs",
-    description = "Make the certificates of a federation.",
-    subcommands = {CertsCommand.Init.class, CertsCommand.Issue.class})
+    description = "Make a federation's certificates; invite, list and revoke its sites.",
+    subcommands = {
+      CertsCommand.Init.class,
+      CertsCommand.Invite.class,
+      CertsCommand.ListAll.class,
+      CertsCommand.Revoke.class,
+      CertsCommand.Request.class,
+      CertsCommand.Sign.class,
+      CertsCommand.Issue.class
+    })
 final class CertsCommand extends Noun {
   private static final int USUAL_DAYS = (int) Validity.DEFAULT.leaf().toDays();
 
   /** Works with the authority of a directory. */
   abstract static class Authority extends Verb {
-    @Option(names = "--dir", required = true, description = "Directory of the authority.")
+    @Option(
+        names = "--dir",
+        defaultValue = "pki",
+        description = "Directory of the authority. Default: ${DEFAULT-VALUE}.")
     Path directory;
 
-    final CertificateAuthority authority(int days) {
-      Validity validity =
-          Usage.checked(() -> new Validity(Validity.DEFAULT.root(), Duration.ofDays(days)));
-      return new CertificateAuthority(directory, Clock.systemUTC(), validity);
+    /** With the usual lives, and the root's key in the directory, where these are null. */
+    final CertificateAuthority authority(Integer days, Path rootKey) {
+      return new CertificateAuthority(
+          directory,
+          rootKey == null ? directory.resolve(CertificateFiles.ROOT_KEY) : rootKey,
+          Clock.systemUTC(),
+          validity(days));
+    }
+
+    static Validity validity(Integer days) {
+      return days == null
+          ? Validity.DEFAULT
+          : Usage.checked(
+              () -> {
+                Checks.range("--days", days, 1, Validity.DEFAULT.root().toDays());
+                return new Validity(Validity.DEFAULT.root(), Duration.ofDays(days));
+              });
+    }
+
+    final SiteRegister register() {
+      return new SiteRegister(directory, Clock.systemUTC());
+    }
+
+    final void warnOfSecondKey(SiteName site) {
+      if (register().isCertified(site)) {
+        err()
+            .printf(
+                "Site %s has a certificate already. One for another key revokes the key that it has"
+                    + " now.%n",
+                site);
+      }
     }
 
     /** Lists the files, for programs; and tells people until when they serve. */
@@ -43,7 +99,10 @@ final class CertsCommand extends Noun {
       written.forEach(out()::println);
       Instant end =
           written.stream()
-              .filter(file -> !file.toString().endsWith("-key.pem"))
+              .filter(
+                  file ->
+                      file.endsWith(CertificateFiles.COORDINATOR)
+                          || file.endsWith(CertificateFiles.SITE))
               .map(file -> PemFiles.certificates(file).get(0).getNotAfter().toInstant())
               .min(Comparator.naturalOrder())
               .orElseThrow();
@@ -55,13 +114,22 @@ final class CertsCommand extends Noun {
   @Command(
       name = "init",
       description =
-          "Make a root, the coordinator's certificate and the receipt signer's. Once a federation.",
+          "Make a root, the issuer of sites, the coordinator's certificate and the receipt"
+              + " signer's. Once a federation.",
       footer = {
         "",
         "Example: a coordinator that sites reach as fed.example.org:",
         "  tributary certs init --dir pki --host fed.example.org"
       })
   static final class Init extends Authority {
+    @Option(
+        names = "--root-key",
+        paramLabel = "FILE",
+        description =
+            "Where the root's key goes, such as a stick that is then locked away. Default:"
+                + " DIR/ca-key.pem.")
+    private Path rootKey;
+
     @Option(
         names = "--host",
         description =
@@ -86,7 +154,7 @@ final class CertsCommand extends Noun {
     public Integer call() {
       HostNames names = Usage.checked(() -> hosts == null ? HostNames.LOCAL : new HostNames(hosts));
       boolean replaced = Files.exists(directory.resolve(CertificateFiles.ROOT));
-      report(authority(days).init(names, force));
+      report(authority(days, rootKey).init(names, force));
       PrintWriter notes = err();
       if (replaced) {
         notes.println(
@@ -98,6 +166,10 @@ final class CertsCommand extends Noun {
             "Sites reach this coordinator as %s only. For sites on other machines:%n"
                 + "  tributary certs issue --dir %s --coordinator --host NAME%n",
             String.join(", ", names.values()), directory);
+      } else if (rootKey == null) {
+        notes.printf(
+            "Move %s to a safe place: only `certs issue --coordinator` needs it, once a year.%n",
+            directory.resolve(CertificateFiles.ROOT_KEY));
       }
       return 0;
     }
@@ -107,7 +179,8 @@ final class CertsCommand extends Noun {
   @Command(
       name = "issue",
       description = {
-        "Make a site's certificate; its identity is the site's name.",
+        "Make a site's key and certificate, for trials on one machine; else use `certs invite`. The"
+            + " site's earlier key is revoked.",
         "Or renew the coordinator's and the receipt signer's, under the same root: sites keep"
             + " theirs. The coordinator reads them when it starts."
       },
@@ -141,8 +214,15 @@ final class CertsCommand extends Noun {
 
     @Option(
         names = "--days",
-        description = "Days for which it is valid. Default: ${DEFAULT-VALUE}.")
-    private int days = USUAL_DAYS;
+        description =
+            "Days for which it is valid. Default: 30 for a site, 397 for the coordinator.")
+    private Integer days;
+
+    @Option(
+        names = "--root-key",
+        paramLabel = "FILE",
+        description = "With --coordinator: the root's key. Default: DIR/ca-key.pem.")
+    private Path rootKey;
 
     @Option(names = "--force", description = "With --site: replace files that are there.")
     private boolean force;
@@ -162,7 +242,7 @@ final class CertsCommand extends Noun {
         throw new UserErrorException(
             UserErrorException.Kind.USAGE, "--only goes with --host: name what sites will dial");
       }
-      CertificateAuthority authority = authority(days);
+      CertificateAuthority authority = authority(days, rootKey);
       if (owner.coordinator) {
         if (out != null) {
           throw new UserErrorException(
@@ -178,6 +258,7 @@ final class CertsCommand extends Noun {
             "--host goes with --coordinator: a site's certificate has its name only");
       }
       SiteName name = Usage.checked(() -> new SiteName(owner.site));
+      warnOfSecondKey(name);
       report(
           out == null ? authority.issueSite(name, force) : authority.issueSite(name, out, force));
       return 0;
@@ -196,6 +277,266 @@ final class CertsCommand extends Noun {
           "Sites reach this coordinator as %s.%n"
               + "A coordinator that runs uses the old certificate until you start it again.%n",
           String.join(", ", names.values()));
+    }
+  }
+
+  /** Lets a site in that makes its own key. */
+  abstract static class Admission extends Authority {
+    @Option(names = "--site", required = true, description = "Name of the site.")
+    String site;
+
+    @Option(
+        names = "--address",
+        paramLabel = "HOST:PORT",
+        description =
+            "Where the site reaches the coordinator. Default: the first name in its certificate,"
+                + " port 7443.")
+    private String address;
+
+    @Option(
+        names = "--days",
+        description = "Life of the site's certificate, and of each renewal. Default: 30.")
+    Integer days;
+
+    final String address() {
+      HostNames hosts = authority(null, null).coordinatorHosts();
+      Route route =
+          Route.to(
+              address != null
+                  ? address
+                  : hosts
+                      .first()
+                      .orElseThrow(
+                          () ->
+                              usage(
+                                  "--address is missing: the coordinator's certificate has"
+                                      + " wildcards only")));
+      if (!hosts.cover(route.host())) {
+        throw usage(
+            "the coordinator's certificate is for %s, not for %s: add that by `tributary certs issue --coordinator --host %2$s`"
+                .formatted(hosts.values(), route.host()));
+      }
+      if (HostNames.LOCAL.cover(route.host())) {
+        err()
+            .println(
+                route
+                    + " is reached from this machine only; `certs issue --coordinator --host NAME`"
+                    + " adds a name for others.");
+      }
+      return route.address();
+    }
+  }
+
+  /** {@code certs invite}. */
+  @Command(
+      name = "invite",
+      description =
+          "Print the line with which a site joins. It works once, and replaces the site's open"
+              + " invitation.",
+      footer = {"", "Example:", "  tributary certs invite --site north"})
+  static final class Invite extends Admission {
+    @Option(names = "--hours", description = "How long the line works. Default: ${DEFAULT-VALUE}.")
+    private int hours = 72;
+
+    @Override
+    public Integer call() {
+      Duration open =
+          Usage.checked(
+              () -> {
+                Checks.range("--hours", hours, 1, SiteRegister.LONGEST_INVITATION.toHours());
+                return Duration.ofHours(hours);
+              });
+      warnOfSecondKey(new SiteName(site));
+      out()
+          .println(
+              register().invite(new SiteName(site), address(), open, validity(days).site()).line());
+      err()
+          .printf(
+              "Hand this line to site %s as you would a password. There, while the coordinator"
+                  + " runs:%n  tributary client join LINE --data DIR|FILE%n",
+              site);
+      return 0;
+    }
+  }
+
+  /** {@code certs request}. */
+  @Command(
+      name = "request",
+      description =
+          "At a site: make its key, and the request that the operator signs. In place of an"
+              + " invitation.",
+      footer = {"", "Example:", "  tributary certs request --site north"})
+  static final class Request extends Verb {
+    @Option(names = "--site", required = true, description = "Name of the site.")
+    private String site;
+
+    @Option(
+        names = "--dir",
+        description = "The site's directory; a key that is there is kept. Default: site-NAME.")
+    private Path directory;
+
+    @Override
+    public Integer call() {
+      Path own = directory == null ? JoinCommand.directoryOf(new SiteName(site)) : directory;
+      SigningRequest request = SigningRequest.in(own, new SiteName(site));
+      out().println(own.resolve(SigningRequest.FILE));
+      err()
+          .printf(
+              "key %s%nSend this file to the operator, and compare the key by telephone. There:%n "
+                  + " tributary certs sign --request %s --site %s%n",
+              Certificates.fingerprint(request.key()), SigningRequest.FILE, site);
+      return 0;
+    }
+  }
+
+  /** {@code certs sign}. */
+  @Command(
+      name = "sign",
+      description =
+          "Sign a site's request, and write the file with which it joins. Neither file is secret.",
+      footer = {"", "Example:", "  tributary certs sign --request site.csr --site north"})
+  static final class Sign extends Admission {
+    @Option(
+        names = "--request",
+        required = true,
+        description = "The file of `certs request`, or any PKCS#10 with a P-256 key.")
+    private Path file;
+
+    @Option(names = "--out", description = "The file to make; never replaced. Default: SITE.pem.")
+    private Path out;
+
+    @Override
+    public Integer call() {
+      SigningRequest request = SigningRequest.read(file);
+      if (!request.site().equals(new SiteName(site))) {
+        throw refused(
+            "%s asks for site %s, not for %s: nothing was signed"
+                .formatted(file, request.site(), site));
+      }
+      Path target = out == null ? Path.of(site + ".pem") : out;
+      if (Files.exists(target)) {
+        throw refused("would overwrite " + target + ": choose another --out");
+      }
+      String first = JoinCommand.COORDINATOR + address() + "\n";
+      X509Certificate root = TlsMaterial.loadRoot(directory.resolve(CertificateFiles.ROOT));
+      warnOfSecondKey(request.site());
+      try {
+        DurableFiles.write(
+            target,
+            answer -> {
+              answer.write(first.getBytes(StandardCharsets.US_ASCII));
+              answer.write(
+                  PemFiles.pem(
+                      register().sign(request.site(), request.key(), validity(days).site())));
+              answer.write(PemFiles.pem(List.of(root)));
+            });
+      } catch (IOException e) {
+        throw failed(target + " cannot be written (" + e + "): choose another --out", e);
+      }
+      out().println(target);
+      err()
+          .printf(
+              "key  %s%nroot %s%nCompare the key by telephone before you send the file, and the"
+                  + " root afterwards. There:%n  tributary client join %s --data DIR|FILE"
+                  + " --no-start%n",
+              Certificates.fingerprint(request.key()),
+              Certificates.fingerprint(root),
+              target.getFileName());
+      return 0;
+    }
+  }
+
+  /** {@code certs revoke}. */
+  @Command(
+      name = "revoke",
+      description = {
+        "Refuse a site's key for good, and withdraw its invitation.",
+        "With a new invitation the site comes back, with a new key."
+      },
+      footer = {"", "Example:", "  tributary certs revoke --site north"})
+  static final class Revoke extends Authority {
+    @Option(names = "--site", required = true, description = "Name of the site.")
+    private String site;
+
+    @Option(names = "--force", description = "Also a site that this directory does not know.")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      SiteRegister register = register();
+      register.revoke(new SiteName(site), force);
+      out()
+          .printf(
+              "Site %s is revoked. A coordinator that uses %s cuts it off within 2 seconds.%n",
+              site, directory.toAbsolutePath());
+      out()
+          .println(
+              register.canIssue()
+                  ? "The revocation list is " + register.publishRevocations()
+                  : "No revocation list was written: that needs " + CertificateFiles.ISSUER_KEY);
+      return 0;
+    }
+  }
+
+  /** {@code certs list}. */
+  @Command(
+      name = "list",
+      description = "Show every certificate and open invitation, and what expires soon.",
+      footer = {"", "Example:", "  tributary certs list"})
+  static final class ListAll extends Authority {
+    @Mixin private Output output;
+
+    /** The fingerprint is that of a site's key, and else that of the certificate. */
+    record Row(String name, String state, String until, String fingerprint, String warning) {}
+
+    static List<Row> rows(Path directory) {
+      Instant now = Instant.now();
+      List<Row> rows = new ArrayList<>();
+      for (String file :
+          List.of(
+              CertificateFiles.ROOT,
+              CertificateFiles.ISSUER,
+              CertificateFiles.COORDINATOR,
+              CertificateFiles.RECEIPTS)) {
+        X509Certificate own = PemFiles.certificates(directory.resolve(file)).get(0);
+        rows.add(
+            new Row(
+                Certificates.owner(own),
+                now.isAfter(Certificates.end(own)) ? "expired" : "valid",
+                Certificates.end(own).toString(),
+                Certificates.fingerprint(own),
+                Certificates.warning(own, now).orElse(null)));
+      }
+      for (SiteRegister.Entry site : new SiteRegister(directory, Clock.systemUTC()).list()) {
+        Optional<X509Certificate> own = Optional.ofNullable(site.certificate());
+        rows.add(
+            new Row(
+                site.site().value(),
+                site.state(),
+                site.until().toString(),
+                own.map(each -> Certificates.fingerprint(each.getPublicKey())).orElse(""),
+                own.filter(each -> !site.state().equals("revoked"))
+                    .flatMap(each -> Certificates.warning(each, now))
+                    .orElse(null)));
+      }
+      return rows;
+    }
+
+    @Override
+    public Integer call() {
+      List<Row> rows = rows(directory);
+      return output.print(
+          rows,
+          out -> {
+            String line = "%-26s %-8s %-21s %s%n";
+            out.printf(line, "name", "state", "until", "SHA-256 (of a site: of its key)");
+            rows.forEach(
+                row -> out.printf(line, row.name(), row.state(), row.until(), row.fingerprint()));
+            rows.stream()
+                .map(Row::warning)
+                .filter(Objects::nonNull)
+                .forEach(warning -> out.println("WARNING: " + warning));
+          });
     }
   }
 }

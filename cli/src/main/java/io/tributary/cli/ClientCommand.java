@@ -13,8 +13,10 @@ import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,8 +29,9 @@ import picocli.CommandLine.Option;
 /** {@code tributary client}: one site. */
 @Command(
     name = "client",
-    description = "Run a site, or see what would leave it.",
+    description = "Join a federation, run a site, or see what would leave it.",
     subcommands = {
+      JoinCommand.class,
       ClientCommand.Start.class,
       ClientCommand.Explain.class,
       ClientCommand.Data.class,
@@ -83,7 +86,11 @@ final class ClientCommand extends Noun {
     public Integer call() {
       if (printConfig) {
         for (Path config : configs) {
-          out().print(ConfigReader.toYaml(SiteConfig.read(config)));
+          SiteConfig site = SiteConfig.read(config);
+          out()
+              .print(
+                  ConfigReader.toYaml(
+                      Kinds.with(site, "coordinator", site.coordinator().withoutPassword())));
         }
         out().flush();
         return 0;
@@ -91,10 +98,14 @@ final class ClientCommand extends Noun {
       if (parent != null) {
         ParentWatch.stopWith(parent);
       }
+      return serve(configs, untilDone, out());
+    }
+
+    static int serve(List<Path> configs, boolean untilDone, PrintWriter out) {
       ClientHost host = ClientHost.open(configs, untilDone);
       host.closeAtShutdown();
       List<String> lastLines = new CopyOnWriteArrayList<>();
-      Consumer<String> say = untilDone ? lastLines::add : out()::println;
+      Consumer<String> say = untilDone ? lastLines::add : out::println;
       for (int i = 0; i < configs.size(); i++) {
         Path config = configs.get(i);
         host.whenFinished(i, model -> say.accept(NextSteps.atSite(model, config)));
@@ -104,7 +115,7 @@ final class ClientCommand extends Noun {
           new Latest(Activity.working("site starts"), () -> host.status().thenApply(line::of)));
       List<AgentEnding> endings = host.run();
       LiveLine.finish();
-      lastLines.forEach(out()::println);
+      lastLines.forEach(out::println);
       List<String> failures =
           endings.stream()
               .filter(ending -> ending.kind() == AgentEnding.Kind.FAILED)

@@ -1,27 +1,82 @@
 package io.tributary.cli;
 
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.client.SiteConfig;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.tls.Certificates;
+import io.tributary.common.tls.TlsContexts;
+import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.Route;
 import io.tributary.training.DeviceReport;
 import io.tributary.training.GpuCard;
+import io.tributary.training.TrainingEngine;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code tributary doctor}: what this machine runs Tributary on. */
 @Command(
     name = "doctor",
-    description =
-        "Show Java, numerical backend, device, threads, memory, TLS, and what is missing.")
+    description = {
+      "Show Java, numerical backend, device, threads, memory, TLS, and what is missing.",
+      "With an option below: check a link and certificates instead."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tributary doctor --connect fed.example.org:7443",
+      "  tributary doctor --config site-north/client.yaml",
+      "  tributary doctor --dir pki"
+    })
 final class DoctorCommand extends Verb {
   private static final double MEBI = 1 << 20;
 
   @Mixin private Output output;
+
+  @Option(
+      names = "--connect",
+      paramLabel = "HOST:PORT",
+      description = "Show what TLS finds at a coordinator's port.")
+  private String connect;
+
+  @Option(
+      names = "--ca",
+      paramLabel = "FILE",
+      description = "With --connect: the root to verify it against.")
+  private Path ca;
+
+  @Option(
+      names = "--proxy",
+      description =
+          "http://[USER:PASSWORD@]HOST:PORT, or none. Default: the site's, or HTTPS_PROXY.")
+  private String proxy;
+
+  @Option(
+      names = "--config",
+      description =
+          "A site's YAML file: check its certificate, its link and its clock. A client at work is"
+              + " not disturbed.")
+  private Path config;
+
+  @Option(
+      names = "--dir",
+      description = "An authority's directory: show when its certificates expire.")
+  private Path directory;
 
   private final Supplier<DeviceReport> reader;
 
@@ -36,6 +91,22 @@ final class DoctorCommand extends Verb {
   @Override
   public Integer call() {
     Map<String, Object> facts = new LinkedHashMap<>();
+    if ((ca != null && (connect == null || config != null))
+        || (proxy != null && connect == null && config == null)) {
+      throw usage("--ca goes with --connect alone, --proxy with --connect or --config");
+    }
+    if (connect != null || config != null || directory != null) {
+      List<String> warnings = new ArrayList<>();
+      if (directory != null) {
+        for (CertsCommand.ListAll.Row row : CertsCommand.ListAll.rows(directory)) {
+          facts.putIfAbsent(row.name(), row.state() + ", ends at " + row.until());
+          Optional.ofNullable(row.warning()).ifPresent(warnings::add);
+        }
+      }
+      boolean good = (connect == null && config == null) || examineLink(facts, warnings);
+      print(facts, warnings.stream().distinct().map(warning -> "WARNING: " + warning).toList());
+      return good ? 0 : UserErrorException.Kind.FAILED.exitCode();
+    }
     facts.put("tributary", Version.SOFTWARE);
     facts.put("java", Runtime.version() + " (" + System.getProperty("java.vendor") + ")");
     facts.put("system", System.getProperty("os.name") + " " + System.getProperty("os.arch"));
@@ -43,6 +114,11 @@ final class DoctorCommand extends Verb {
     facts.put("machine memory", memory(machineMemoryBytes()));
     facts.put("java heap", "at most " + memory(Runtime.getRuntime().maxMemory()));
     facts.put("tls", TlsProvider.describePreferred());
+    if (TrainingEngine.missingLibrary().isPresent()) {
+      facts.put("backend", "none: " + TrainingEngine.missingLibrary().get());
+      print(facts, List.of());
+      return 0;
+    }
     try {
       DeviceReport device = reader.get();
       describe(device, facts);
@@ -54,6 +130,63 @@ final class DoctorCommand extends Verb {
       print(facts, DeviceReport.adviceFor(true, GpuCard.installed()));
       return UserErrorException.Kind.FAILED.exitCode();
     }
+  }
+
+  /** Returns whether all that could be checked holds. */
+  private boolean examineLink(Map<String, Object> facts, List<String> warnings) {
+    SiteConfig site = config == null ? null : SiteConfig.read(config);
+    Route route =
+        (connect == null ? site.coordinator().route() : Route.to(connect))
+            .through(
+                proxy == null && site != null ? site.coordinator().proxy() : proxy,
+                System.getenv());
+    facts.put("coordinator", route.toString());
+    Link link;
+    if (site == null) {
+      link =
+          Link.ask(
+              route,
+              ca == null
+                  ? TlsContexts.forGuest(any -> true, TlsProvider.preferred(), false)
+                  : TlsContexts.forGuest(TlsMaterial.loadRoot(ca), TlsProvider.preferred()),
+              ClientMessages.certificate(false));
+    } else {
+      X509Certificate own = site.tls().load(Clock.systemUTC()).chain().get(0);
+      facts.put(
+          "site",
+          "%s, until %s, renewed from %s on"
+              .formatted(
+                  Certificates.owner(own), Certificates.end(own), Certificates.renewal(own)));
+      Certificates.warning(own, Instant.now()).ifPresent(warnings::add);
+      link = Link.of(route, site.tls());
+    }
+    if (link.tls() == null) {
+      facts.put("verified", "no: " + link.failure().getMessage());
+      return false;
+    }
+    facts.put("protocol", link.tls().protocol());
+    facts.put("cipher", link.tls().cipher());
+    facts.put("group", link.tls().group());
+    facts.put("certificate", Certificates.fingerprint(link.tls().chain().get(0)));
+    facts.put("valid until", Certificates.end(link.tls().chain().get(0)).toString());
+    facts.put("root", Certificates.fingerprint(link.tls().root()));
+    facts.put(
+        "verified",
+        site == null && ca == null
+            ? "only under the root that it sent itself: compare that with the invitation, or pass"
+                + " --ca"
+            : "yes");
+    link.tls()
+        .chain()
+        .forEach(each -> Certificates.warning(each, Instant.now()).ifPresent(warnings::add));
+    if (site != null) {
+      facts.put(
+          "site accepted", link.failure() == null ? "yes" : "no: " + link.failure().getMessage());
+      if (link.failure() == null) {
+        facts.put("clock", link.clock());
+      }
+    }
+    return site == null || link.failure() == null;
   }
 
   private static void describe(DeviceReport device, Map<String, Object> facts) {

@@ -3,6 +3,7 @@ package io.tributary.cli;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.TrainingEngine;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,7 +61,12 @@ public final class Main {
               .formatted(e.getMessage());
     } catch (LinkageError e) {
       problem =
-          "a library cannot be loaded (" + e + "): `tributary doctor` says what this machine lacks";
+          String.valueOf(e.getMessage()).matches("(org/(nd4j|deeplearning4j|bytedeco)|ai/djl)/.*")
+                  && TrainingEngine.missingLibrary().isPresent()
+              ? TrainingEngine.missingLibrary().get()
+              : "a library cannot be loaded ("
+                  + e
+                  + "): `tributary doctor` says what this machine lacks";
     }
     commandLine.getErr().println("tributary: " + problem);
     return UserErrorException.Kind.FAILED.exitCode();

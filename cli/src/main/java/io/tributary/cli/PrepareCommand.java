@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
     name = "prepare",
     description = {
       "Write the archive of classes from which commands start faster.",
-      "The build has done it. Do it again after the directory was moved, or for another Java."
+      "The build has done it. Do it again for another Java, or after the directory was copied."
     },
     footer = {"", "Example:", "  tributary prepare"})
 final class PrepareCommand extends Verb {

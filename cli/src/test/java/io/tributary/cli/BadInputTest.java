@@ -353,14 +353,14 @@ class BadInputTest {
   }
 
   @Test
-  void aJobIsNamedWithoutAnOptionAndNothingElseIs() {
+  void onlyNamesAndAnInvitationComeWithoutAnOption() {
     namesJobs(Main.commandLine());
   }
 
   private static void namesJobs(CommandLine command) {
     assertThat(command.getCommandSpec().positionalParameters())
         .as(command.getCommandSpec().qualifiedName())
-        .allMatch(named -> List.of("NAME", "JOB").contains(named.paramLabel()));
+        .allMatch(named -> List.of("NAME", "JOB", "LINE|FILE").contains(named.paramLabel()));
     assertThat(command.getCommandSpec().findOption("--run")).isNull();
     command.getSubcommands().values().forEach(BadInputTest::namesJobs);
   }

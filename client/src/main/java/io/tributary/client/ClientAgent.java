@@ -6,11 +6,12 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.tls.TlsContexts;
-import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.Route;
 import io.tributary.common.wire.WireClient;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.CertificateAnswer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Objects;
@@ -43,9 +44,9 @@ public final class ClientAgent implements AutoCloseable {
           + Objects.requireNonNullElse(
               ClientAgent.class.getPackage().getImplementationVersion(), "development");
 
-  private final SiteConfig config;
+  private final Route route;
   private final SiteName site;
-  private final SslContext tls;
+  private final SiteCertificate certificate;
   private final AgentOptions options;
   private final HomeLock home;
   private final LocalTrainer trainer;
@@ -66,9 +67,10 @@ public final class ClientAgent implements AutoCloseable {
       LocalTrainer trainer,
       HomeLock home,
       Optional<ExecutorService> shared) {
-    this.config = config;
+    this.route = config.coordinator().route();
     this.site = identity.name();
-    this.tls = TlsContexts.forSite(identity.material(), TlsProvider.preferred());
+    this.certificate =
+        new SiteCertificate(identity, config.tls(), options.clock(), this::schedule, this::renew);
     this.options = options;
     this.trainer = trainer;
     this.home = home;
@@ -170,6 +172,7 @@ public final class ClientAgent implements AutoCloseable {
   /** Connects and goes on until {@link #ending} is complete. Once. */
   public void start() {
     core.start();
+    Runnable unusedCancel = schedule(0, certificate::look);
   }
 
   /** {@link #start}s, and waits for the end; then everything is closed. */
@@ -258,15 +261,17 @@ public final class ClientAgent implements AutoCloseable {
   // ---- the core's ports ----
 
   private CompletableFuture<WireConnection> dial(WireListener listener) {
-    return wire.connect(
-        config.coordinator().host(),
-        config.coordinator().port(),
-        tls,
-        options.limits(),
-        site,
-        SOFTWARE,
-        homeId,
-        listener);
+    CompletableFuture<WireConnection> dialing =
+        wire.connect(
+            route, certificate.context(), options.limits(), site, SOFTWARE, homeId, listener);
+    var unused =
+        dialing.thenAcceptAsync(
+            connection -> certificate.connected(connection.peer()), agentThread);
+    return dialing;
+  }
+
+  private CompletableFuture<CertificateAnswer> renew(SslContext tls) {
+    return wire.ask(route, tls, ClientMessages.certificate(true), session -> {});
   }
 
   private Runnable schedule(long delayMillis, Runnable action) {

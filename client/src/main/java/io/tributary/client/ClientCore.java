@@ -294,9 +294,10 @@ public final class ClientCore {
     link = null;
     // Once a connection has opened, this site's files are good: a wrong answer later is another
     // one's mistake for a while, a renewed certificate or another server at that address.
-    if (!everOpened
-        && failure instanceof WireConnectException explained
-        && isPermanent(explained)) {
+    if (failure instanceof WireConnectException explained
+        && isPermanent(explained)
+        && (!everOpened
+            || explained.refusal().equals(Optional.of(RefusalCode.REFUSAL_CODE_REVOKED)))) {
       end(
           new AgentEnding(
               AgentEnding.Kind.FAILED, "site " + setup.site() + ": " + failure.getMessage()));

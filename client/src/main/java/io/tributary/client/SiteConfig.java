@@ -5,8 +5,13 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.tls.CertificateRole;
+import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.wire.Route;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The configuration of a site agent, read whole and checked whole before anything starts.
@@ -54,8 +59,10 @@ public record SiteConfig(
    *
    * @param host name or address; must stand in the coordinator's certificate
    * @param port 1 to 65535
+   * @param proxy {@code http://[USER:PASSWORD@]HOST:PORT}, or {@code none}; default: {@code
+   *     HTTPS_PROXY}
    */
-  public record Coordinator(String host, Integer port) {
+  public record Coordinator(String host, Integer port, String proxy) {
     private static final int MAX_HOST_CHARACTERS = 253;
     private static final int MAX_PORT = 65_535;
 
@@ -69,6 +76,22 @@ public record SiteConfig(
       }
       required("coordinator.port", port);
       Checks.range("coordinator.port", port, 1, MAX_PORT);
+      var unusedChecked = new Route(host, port, null).through(proxy, Map.of());
+    }
+
+    /** Through the proxy of the environment, if it names one. */
+    public Coordinator(String host, Integer port) {
+      this(host, port, null);
+    }
+
+    /** The way there from this process. */
+    public Route route() {
+      return new Route(host, port, null).through(proxy, System.getenv());
+    }
+
+    /** The same as it may be printed. */
+    public Coordinator withoutPassword() {
+      return new Coordinator(host, port, proxy == null ? null : Route.withoutPassword(proxy));
     }
   }
 
@@ -78,8 +101,21 @@ public record SiteConfig(
    * @param certificate issued for this site by the federation's root
    * @param key its private key
    * @param ca the federation's root
+   * @param requirePostQuantum whether a coordinator without the hybrid key exchange is refused;
+   *     default false
    */
-  public record Tls(String certificate, String key, String ca) {
+  public record Tls(String certificate, String key, String ca, Boolean requirePostQuantum) {
+    /** With any key exchange of TLS 1.3. */
+    public Tls(String certificate, String key, String ca) {
+      this(certificate, key, ca, null);
+    }
+
+    /** Reads and checks the files. */
+    public TlsMaterial load(Clock clock) {
+      return TlsMaterial.load(
+          CertificateRole.SITE, Path.of(certificate), Path.of(key), Path.of(ca), clock);
+    }
+
     /** The files of a directory that {@code tributary certs issue} made. */
     public static Tls in(Path directory) {
       return new Tls(
@@ -90,6 +126,7 @@ public record SiteConfig(
 
     /** Checks that all are named. */
     public Tls {
+      requirePostQuantum = Boolean.TRUE.equals(requirePostQuantum);
       required("tls.certificate", certificate);
       required("tls.key", key);
       required("tls.ca", ca);
@@ -171,7 +208,8 @@ public record SiteConfig(
         new Tls(
             resolve(directory, tls.certificate()),
             resolve(directory, tls.key()),
-            resolve(directory, tls.ca())),
+            resolve(directory, tls.ca()),
+            tls.requirePostQuantum()),
         resolve(directory, home),
         data == null ? null : data.resolvedAgainst(directory),
         policy,

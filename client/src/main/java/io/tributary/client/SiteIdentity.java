@@ -26,13 +26,7 @@ record SiteIdentity(SiteName name, TlsMaterial material) {
    */
   static SiteIdentity load(SiteConfig config, Clock clock) {
     SiteConfig.Tls files = config.tls();
-    TlsMaterial material =
-        TlsMaterial.load(
-            CertificateRole.SITE,
-            Path.of(files.certificate()),
-            Path.of(files.key()),
-            Path.of(files.ca()),
-            clock);
+    TlsMaterial material = files.load(clock);
     return new SiteIdentity(nameIn(material.chain().get(0), files.certificate()), material);
   }
 

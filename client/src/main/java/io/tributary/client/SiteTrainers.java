@@ -1,5 +1,7 @@
 package io.tributary.client;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessTrainer;
@@ -60,6 +62,15 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   private static LocalTrainer open(SiteConfig config, TrainingEngine engine, boolean ownsEngine) {
+    if ((config.data() != null && !config.data().holdsTable())
+        || config.trainers().stream()
+            .anyMatch(rules -> rules.kind() != TrainerRules.Kind.PROCESS)) {
+      TrainingEngine.missingLibrary()
+          .ifPresent(
+              why -> {
+                throw failed(why);
+              });
+    }
     Map<String, LocalTrainer> byProgram = new TreeMap<>();
     for (TrainerRules rules : config.trainers()) {
       ProgramFile program = ProgramFile.of(Path.of(rules.program()));

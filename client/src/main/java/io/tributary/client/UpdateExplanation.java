@@ -11,6 +11,7 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.ChunkHeader;
 import io.tributary.common.wire.v1.EvaluationReport;
@@ -106,6 +107,7 @@ public record UpdateExplanation(
           LogRequest.getDescriptor(),
           CheckAnswer.getDescriptor(),
           ModelRequest.getDescriptor(),
+          CertificateRequest.getDescriptor(),
           Refusal.getDescriptor());
 
   /** Fields of this name hold a sentence that this program makes up. */

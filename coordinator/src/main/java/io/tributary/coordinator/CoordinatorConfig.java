@@ -6,6 +6,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.wire.Route;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.job.Pace;
 import java.nio.file.InvalidPathException;
@@ -46,7 +47,7 @@ public record CoordinatorConfig(
     /** Fills defaults and checks the port. */
     public Listen {
       host = host == null ? "0.0.0.0" : host;
-      port = port == null ? 7443 : port;
+      port = port == null ? Route.USUAL_PORT : port;
       Checks.range("listen.port", port, 0, 65_535);
     }
   }
@@ -63,6 +64,8 @@ public record CoordinatorConfig(
    *     beside the certificate
    * @param receiptsKey its private key, PEM; default: {@code receipts-key.pem} beside the
    *     certificate
+   * @param requirePostQuantum whether a site without the hybrid key exchange is refused; default
+   *     false
    */
   public record TlsFiles(
       String directory,
@@ -70,7 +73,19 @@ public record CoordinatorConfig(
       String key,
       String ca,
       String receiptsCertificate,
-      String receiptsKey) {
+      String receiptsKey,
+      Boolean requirePostQuantum) {
+    /** With any key exchange of TLS 1.3. */
+    public TlsFiles(
+        String directory,
+        String certificate,
+        String key,
+        String ca,
+        String receiptsCertificate,
+        String receiptsKey) {
+      this(directory, certificate, key, ca, receiptsCertificate, receiptsKey, null);
+    }
+
     /** The files of a directory that {@code tributary certs init} made. */
     public static TlsFiles in(String directory) {
       return new TlsFiles(directory, null, null, null, null, null);
@@ -78,6 +93,7 @@ public record CoordinatorConfig(
 
     /** Checks that exactly one form is stated, and whole. */
     public TlsFiles {
+      requirePostQuantum = Boolean.TRUE.equals(requirePostQuantum);
       boolean any = certificate != null || key != null || ca != null;
       boolean all = certificate != null && key != null && ca != null;
       if (directory == null ? !all : any) {
@@ -113,6 +129,11 @@ public record CoordinatorConfig(
     /** The receipt signer's private key. */
     Path receiptsKeyFile() {
       return file(receiptsKey, CertificateFiles.RECEIPTS_KEY);
+    }
+
+    /** Where invitations and revocations are: beside the coordinator's certificate. */
+    Path authority() {
+      return file(certificate, CertificateFiles.COORDINATOR).toAbsolutePath().getParent();
     }
 
     /** The federation's root. */
@@ -306,7 +327,8 @@ public record CoordinatorConfig(
             resolve("tls.key", folder, tls.key()),
             resolve("tls.ca", folder, tls.ca()),
             resolve("tls.receipts-certificate", folder, tls.receiptsCertificate()),
-            resolve("tls.receipts-key", folder, tls.receiptsKey()));
+            resolve("tls.receipts-key", folder, tls.receiptsKey()),
+            tls.requirePostQuantum());
     return new CoordinatorConfig(
         listen,
         resolve("home", folder, home),

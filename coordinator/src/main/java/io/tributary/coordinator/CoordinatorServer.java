@@ -1,12 +1,15 @@
 package io.tributary.coordinator;
 
 import io.netty.handler.ssl.SslContext;
+import io.tributary.certs.HostNames;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.TlsContexts;
+import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireServer;
@@ -18,11 +21,13 @@ import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -78,11 +83,24 @@ public final class CoordinatorServer implements AutoCloseable {
       throws IOException {
     boolean started = false;
     try {
+      TlsMaterial own = config.tls().load(CertificateRole.COORDINATOR, clock);
+      TlsMaterial receipts = config.tls().load(CertificateRole.RECEIPTS, clock);
       SslContext tls =
           TlsContexts.forCoordinator(
-              config.tls().load(CertificateRole.COORDINATOR, clock), TlsProvider.preferred());
-      Ed25519ReceiptSigner signer =
-          new Ed25519ReceiptSigner(config.tls().load(CertificateRole.RECEIPTS, clock));
+              own, TlsProvider.preferred(), config.tls().requirePostQuantum());
+      Ed25519ReceiptSigner signer = new Ed25519ReceiptSigner(receipts);
+      CertificateDesk desk =
+          part(
+              new CertificateDesk(
+                  config.tls().authority(),
+                  List.of(own.root(), own.chain().get(0), receipts.chain().get(0)),
+                  clock));
+      Path rootKey = config.tls().authority().resolve(CertificateFiles.ROOT_KEY);
+      if (Files.exists(rootKey) && !HostNames.LOCAL.cover(config.listen().host())) {
+        LOG.warn(
+            "the root's key is on this machine and is not needed: move {} to a safe place",
+            rootKey);
+      }
       WireLimits limits = config.limits().wire();
       home = part(CoordinatorHome.open(Path.of(config.home())));
       SqliteLedger ledger = part(SqliteLedger.examine(home.ledger(), home.path()));
@@ -111,7 +129,9 @@ public final class CoordinatorServer implements AutoCloseable {
                   limits,
                   SOFTWARE,
                   core::admit,
+                  desk,
                   clock));
+      desk.watch(wire, core.sites()::revoked);
       home.publishEndpoint(wire.port(), admin.port());
       core.start();
       started = true;

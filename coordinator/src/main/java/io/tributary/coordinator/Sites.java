@@ -48,6 +48,12 @@ final class Sites {
   /** How long sites have to say whether they could take part in a job. */
   static final long CHECK_MILLIS = 7_000;
 
+  /** A site that breaks the protocol so often gets no tasks, so that no round waits for it ... */
+  static final int MAX_VIOLATIONS = 3;
+
+  /** ... until one of its connections has lasted so long. */
+  static final long PROBATION_MILLIS = 30_000;
+
   /** A question to all sites that is not answered yet. */
   private record Check(
       Set<String> columns,
@@ -57,6 +63,8 @@ final class Sites {
 
   private final Map<Long, Check> checks = new HashMap<>();
   private long lastCheck;
+  private final Map<SiteName, Integer> violations = new HashMap<>();
+  private final Map<SiteName, Runnable> probations = new HashMap<>(); // each cancels its timer
   private final Executor owner;
   private final Timer timer;
   private final ConnectedSites connected;
@@ -116,6 +124,11 @@ final class Sites {
         });
   }
 
+  /** Gives up the task of a site whose key is revoked, so that no round waits for its return. */
+  void revoked(SiteName site) {
+    owner.execute(() -> expel(site));
+  }
+
   /** Lets an ejected site connect again; fails when it is not ejected. */
   CompletableFuture<SiteView> readmit(SiteName site) {
     return ask(
@@ -136,6 +149,12 @@ final class Sites {
 
   /** Ends the task and the connection of a site that may take no part any more. */
   private void expel(SiteName site) {
+    giveUpTasks(site);
+    connected.expel(site);
+    active.disconnected(site);
+  }
+
+  private void giveUpTasks(SiteName site) {
     // A job that goes on at once may ask this very site for the next thing: so again and again.
     for (Optional<TaskId> task = active.taskOf(site);
         task.isPresent();
@@ -145,8 +164,6 @@ final class Sites {
       job.runner().siteEjected(site);
       job.ended(site, task.get());
     }
-    connected.expel(site);
-    active.disconnected(site);
   }
 
   // ---- who could take part ----
@@ -283,7 +300,8 @@ final class Sites {
     @Override
     public void closed(WireConnection connection, String reason) {
       LOG.info("site={} disconnected: {}", site, reason);
-      owner.execute(() -> left(site, connection));
+      boolean broke = connection.brokeProtocol();
+      owner.execute(() -> left(site, connection, broke));
     }
   }
 
@@ -298,13 +316,40 @@ final class Sites {
       if (active.count() == 0) { // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
       }
-      active.connected(site);
+      boolean trusted = violations.getOrDefault(site, 0) < MAX_VIOLATIONS;
+      if (trusted) {
+        active.connected(site);
+      }
+      if (violations.containsKey(site)) {
+        Runnable passed =
+            () -> {
+              if (connected.isCurrent(site, connection)) {
+                violations.remove(site);
+                if (!trusted) {
+                  active.connected(site);
+                }
+              }
+            };
+        Optional.ofNullable(
+                probations.put(site, timer.schedule(timer.nowMillis() + PROBATION_MILLIS, passed)))
+            .ifPresent(Runnable::run);
+      }
     }
   }
 
-  private void left(SiteName site, WireConnection connection) {
+  private void left(SiteName site, WireConnection connection, boolean brokeProtocol) {
     if (connected.closed(site, connection)) {
       active.disconnected(site);
+    }
+    if (brokeProtocol && violations.merge(site, 1, Integer::sum) >= MAX_VIOLATIONS) {
+      LOG.warn(
+          "site={} keeps breaking the protocol: it gets no task until a connection has lasted {}"
+              + " ms",
+          site,
+          PROBATION_MILLIS);
+      if (connected.addressOf(site).isEmpty()) {
+        giveUpTasks(site);
+      }
     }
   }
 

@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What users install: neither this module nor the maths library where it does not belong. */
 class DistributionIT {
@@ -49,5 +52,45 @@ class DistributionIT {
           .anyMatch(name -> name.startsWith("tributary-coordinator"))
           .noneMatch(name -> name.matches("(nd4j|javacpp|openblas|cuda|deeplearning4j).*"));
     }
+  }
+
+  @Test
+  @Tag("slow")
+  @Timeout(600)
+  void bothArchivesTrainOnASecondMachineBehindAProxy(@TempDir Path out) throws Exception {
+    org.junit.jupiter.api.Assumptions.assumeTrue(
+        run(
+                out,
+                "bash",
+                "-c",
+                "type tinyproxy && [ $(uname -m) = x86_64 ] && unshare -n nft list ruleset && ip"
+                    + " netns add probe$$ && ip netns delete probe$$")
+            == 0,
+        "needs root on linux-x86_64, tinyproxy, nftables and network namespaces");
+    assertThat(
+            run(
+                out,
+                "../cli/src/main/assembly/archives",
+                DISTRIBUTION.toString(),
+                "1",
+                "linux-x86_64",
+                out.toString()))
+        .isZero();
+    assertThat(run(out, "./second-machine", out + "/tributary-small-1-linux-x86_64.tar.gz"))
+        .isZero();
+    assertThat(run(out, "./second-machine", out + "/tributary-1-linux-x86_64.tar.gz", "texts"))
+        .isZero();
+  }
+
+  private static int run(Path directory, String... command)
+      throws IOException, InterruptedException {
+    ProcessBuilder process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve("said").toFile());
+    process.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    int exitCode = process.start().waitFor();
+    System.out.print(Files.readString(directory.resolve("said")));
+    return exitCode;
   }
 }

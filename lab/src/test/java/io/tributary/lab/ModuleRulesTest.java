@@ -34,7 +34,7 @@ class ModuleRulesTest {
               "certs", List.of("common"),
               "training", List.of("common"),
               "client", List.of("common", "training"),
-              "coordinator", List.of("common"),
+              "coordinator", List.of("common", "certs"),
               "simulation", List.of("common", "certs", "training", "client", "coordinator"),
               "examples", List.of("common", "certs", "training", "client", "coordinator"),
               "cli",

@@ -9,6 +9,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
@@ -261,5 +262,14 @@ public final class TrainingEngine implements AutoCloseable {
     }
     evaluating.values().forEach(LanguageModelEngine::close);
     evaluating.clear();
+  }
+
+  /** Why models of texts and networks cannot be computed in this installation, if so. */
+  public static Optional<String> missingLibrary() {
+    return TrainingEngine.class.getResource("/org/nd4j/linalg/factory/Nd4j.class") != null
+        ? Optional.empty()
+        : Optional.of(
+            "this is the small archive, without the maths library: it coordinates and trains"
+                + " tables; for texts and networks install the full one");
   }
 }

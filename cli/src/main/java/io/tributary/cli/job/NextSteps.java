@@ -31,7 +31,7 @@ public final class NextSteps {
       out.println("The model is in " + shown(Path.of(summary.modelDirectory())));
     }
     out.println("What next:");
-    String command = word(System.getProperty(COMMAND, "tributary"));
+    String command = command();
     words(job, summary, coordinator).forEach(line -> out.println("  " + command + " " + line));
     String config = " --config " + word(coordinator.toString());
     if (summary.outcome().equals("suspended")) {
@@ -72,7 +72,7 @@ public final class NextSteps {
     return "The finished model is in %s. Use it: %s %s"
         .formatted(
             shown(models),
-            word(System.getProperty(COMMAND, "tributary")),
+            command(),
             use(
                 new ModelDirectory(models).description().config(),
                 models,
@@ -103,8 +103,13 @@ public final class NextSteps {
     return path.startsWith(here) ? here.relativize(path).toString() : path.toString();
   }
 
+  /** This program, as it was called. */
+  public static String command() {
+    return word(System.getProperty(COMMAND, "tributary"));
+  }
+
   /** One word for a shell. */
-  private static String word(String text) {
+  public static String word(String text) {
     return text.matches("[\\w./:@%+,=-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

@@ -418,7 +418,7 @@ public final class TableReading {
   /**
    * Checks that every row is understood.
    *
-   * @throws UserErrorException with a line for each column that is not
+   * @throws io.tributary.common.config.UserErrorException with a line for each column that is not
    */
   public TableReading understood() {
     String all =

@@ -47,6 +47,36 @@ public final class UserErrorException extends RuntimeException {
     this.kind = Objects.requireNonNull(kind, "kind");
   }
 
+  /** Makes an error of kind {@link Kind#FAILED}. */
+  public static UserErrorException failed(String message) {
+    return failed(message, null);
+  }
+
+  /** The same with a cause. */
+  public static UserErrorException failed(String message, Throwable cause) {
+    return new UserErrorException(Kind.FAILED, message, cause);
+  }
+
+  /** Makes an error of kind {@link Kind#USAGE}. */
+  public static UserErrorException usage(String message) {
+    return usage(message, null);
+  }
+
+  /** The same with a cause. */
+  public static UserErrorException usage(String message, Throwable cause) {
+    return new UserErrorException(Kind.USAGE, message, cause);
+  }
+
+  /** Makes an error of kind {@link Kind#REFUSED}. */
+  public static UserErrorException refused(String message) {
+    return refused(message, null);
+  }
+
+  /** The same with a cause. */
+  public static UserErrorException refused(String message, Throwable cause) {
+    return new UserErrorException(Kind.REFUSED, message, cause);
+  }
+
   /** Returns how the process should end. */
   public Kind kind() {
     return kind;

@@ -12,8 +12,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.AclEntry;
+import java.nio.file.attribute.AclEntryFlag;
+import java.nio.file.attribute.AclEntryPermission;
+import java.nio.file.attribute.AclEntryType;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -217,8 +222,37 @@ public final class DurableFiles {
     }
   }
 
+  /** Creates an empty file that only its owner can use. */
+  public static void createOwnerOnly(Path file) throws IOException {
+    Files.createFile(file, ownerOnly(file, OWNER_ONLY_FILE));
+  }
+
+  /** Windows' way to say it: one entry, which files that others make in a directory inherit. */
+  private record OwnerAcl(String name, List<AclEntry> value)
+      implements FileAttribute<List<AclEntry>> {
+    OwnerAcl(UserPrincipal owner) {
+      this(
+          "acl:acl",
+          List.of(
+              AclEntry.newBuilder()
+                  .setType(AclEntryType.ALLOW)
+                  .setPrincipal(owner)
+                  .setPermissions(AclEntryPermission.values())
+                  .setFlags(AclEntryFlag.FILE_INHERIT, AclEntryFlag.DIRECTORY_INHERIT)
+                  .build()));
+    }
+  }
+
   private static FileAttribute<?>[] ownerOnly(Path path, String permissions) throws IOException {
     if (!hasPosixPermissions(path)) {
+      if (path.getFileSystem().supportedFileAttributeViews().contains("acl")) {
+        return new FileAttribute<?>[] {
+          new OwnerAcl(
+              path.getFileSystem()
+                  .getUserPrincipalLookupService()
+                  .lookupPrincipalByName(System.getProperty("user.name")))
+        };
+      }
       throw new IOException(
           "cannot keep " + path + " to its owner: its file system has no POSIX permissions");
     }

@@ -11,6 +11,15 @@ public final class CertificateFiles {
   /** The root's key; stays with the authority. */
   public static final String ROOT_KEY = "ca-key.pem";
 
+  /** The intermediate, which issues certificates of sites and nothing else. */
+  public static final String ISSUER = "issuer.pem";
+
+  /** Its key; with it, a coordinator enrols sites and renews their certificates. */
+  public static final String ISSUER_KEY = "issuer-key.pem";
+
+  /** The issuer's revocation list. */
+  public static final String CRL = "crl.pem";
+
   /** The coordinator's TLS certificate. */
   public static final String COORDINATOR = "coordinator.pem";
 

@@ -67,6 +67,16 @@ public enum CertificateRole {
     }
   }
 
+  /** Whether a certificate's extended key usage, if it has one, includes this role. */
+  boolean isAllowedBy(X509Certificate certificate) {
+    try {
+      List<String> usages = certificate.getExtendedKeyUsage();
+      return usages == null || usages.contains(extendedKeyUsage);
+    } catch (CertificateParsingException e) {
+      return false;
+    }
+  }
+
   private static String owner(List<String> usages) {
     for (CertificateRole role : values()) {
       if (usages != null && usages.equals(List.of(role.extendedKeyUsage))) {

@@ -22,6 +22,9 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
   /** The peer is who it should be. */
   public record Opened(PeerIdentity peer) {}
 
+  /** In place of {@link Opened}: the peer has no certificate, and may ask for one. */
+  public record Guest() {}
+
   /**
    * The peer was refused, or refused us; the channel is closing.
    *
@@ -41,6 +44,7 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
   private final Clock clock;
   private State state = State.HANDSHAKING;
   private boolean heardFromPeer;
+  private boolean takesGuests;
 
   private PeerGate(CertificateRole self, CertificateRole expected, String dialed, Clock clock) {
     this.self = self;
@@ -52,6 +56,12 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
   /** Makes the gate of a connection that the coordinator accepted. */
   public static PeerGate atCoordinator(Clock clock) {
     return new PeerGate(CertificateRole.COORDINATOR, CertificateRole.SITE, null, clock);
+  }
+
+  /** Lets this connection's peer come without a certificate; a bad one is still refused. */
+  public void takeGuests(SslHandler beforeHandshake) {
+    beforeHandshake.engine().setWantClientAuth(true);
+    takesGuests = true;
   }
 
   /**
@@ -122,6 +132,11 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
     try {
       peer = PeerIdentity.of(tls.engine().getSession(), expected, clock);
     } catch (PeerRefusedException e) {
+      if (e.reason() == PeerRefusedException.Reason.MISSING && takesGuests) {
+        state = State.OPEN;
+        ctx.fireUserEventTriggered(new Guest());
+        return;
+      }
       refuse(ctx, TlsFailure.explain(e, self, peer(ctx)));
       return;
     }

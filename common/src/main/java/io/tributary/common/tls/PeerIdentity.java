@@ -1,5 +1,8 @@
 package io.tributary.common.tls;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.PeerRefusedException.Reason;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
@@ -23,7 +26,17 @@ public sealed interface PeerIdentity {
   X509Certificate certificate();
 
   /** A site, named by the only subject alternative name of its certificate. */
-  record Site(SiteName name, X509Certificate certificate) implements PeerIdentity {}
+  record Site(SiteName name, X509Certificate certificate) implements PeerIdentity {
+    /** Reads whose a certificate is; throws a {@link UserErrorException} unless it is a site's. */
+    public static Site of(X509Certificate certificate) {
+      try {
+        return (Site) PeerIdentity.of(certificate, CertificateRole.SITE);
+      } catch (PeerRefusedException e) {
+        throw failed(
+            "the certificate of " + Certificates.owner(certificate) + " " + e.getMessage(), e);
+      }
+    }
+  }
 
   /** The coordinator; which host it is has been checked by TLS. */
   record Coordinator(X509Certificate certificate) implements PeerIdentity {}

@@ -3,6 +3,7 @@ package io.tributary.common.tls;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +25,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads PEM files for {@link TlsMaterial} and for the authority, with errors that name the file.
+ * Reads and writes PEM files for {@link TlsMaterial} and for the authority, with errors that name
+ * the file.
  */
 public final class PemFiles {
   /** Largest PEM file read; a chain of a few certificates has under 8 KiB. */
@@ -41,7 +43,10 @@ public final class PemFiles {
    * @throws UserErrorException when the file is missing, unreadable, too big or holds none
    */
   public static List<X509Certificate> certificates(Path file) {
-    byte[] bytes = read(file);
+    return certificates(read(file), file.toString());
+  }
+
+  static List<X509Certificate> certificates(byte[] bytes, String file) {
     List<X509Certificate> certificates = new ArrayList<>();
     try {
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
@@ -82,7 +87,22 @@ public final class PemFiles {
     }
   }
 
-  private static byte[] read(Path file) {
+  /** Writes certificates, one after the other. */
+  public static byte[] pem(List<X509Certificate> certificates) {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    certificates.forEach(each -> all.writeBytes(pem("CERTIFICATE", Certificates.der(each))));
+    return all.toByteArray();
+  }
+
+  /** RFC 7468: lines of 64 characters. */
+  public static byte[] pem(String label, byte[] der) {
+    String lines = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
+    return ("-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n")
+        .getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Reads a file of at most {@link #MAX_BYTES}. */
+  public static byte[] read(Path file) {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
       if (bytes.length > MAX_BYTES) {

@@ -10,6 +10,9 @@ import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -25,23 +28,60 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class RoleTrustManager extends X509ExtendedTrustManager {
   private static final X509Certificate[] NONE = {};
 
-  private final X509ExtendedTrustManager pkix;
-  private final X509Certificate root;
+  /** A certificate, two intermediates, the root: each costs the check of a signature. */
+  private static final int MAX_CHAIN = 4;
+
+  /** Finds the root under which a peer's chain is checked. */
+  @FunctionalInterface
+  interface Roots {
+    Root of(X509Certificate[] chain) throws CertificateException;
+  }
+
+  /** A root, and the JDK's trust manager for it. */
+  record Root(X509Certificate certificate, X509ExtendedTrustManager pkix) {
+    static Root of(X509Certificate certificate) {
+      try {
+        return new Root(certificate, pkixUnder(certificate));
+      } catch (GeneralSecurityException e) {
+        throw new IllegalStateException("this Java cannot check certificates", e);
+      }
+    }
+  }
+
+  private final Roots roots;
   private final CertificateRole expected;
   private final TlsProvider provider;
 
-  RoleTrustManager(X509Certificate root, CertificateRole expected, TlsProvider provider)
-      throws GeneralSecurityException {
-    this.root = root;
+  RoleTrustManager(Roots roots, CertificateRole expected, TlsProvider provider) {
+    this.roots = roots;
     this.expected = expected;
     this.provider = provider;
-    this.pkix = pkixUnder(root);
+  }
+
+  /** One root, whatever the peer shows. */
+  static Roots only(X509Certificate certificate) {
+    Root root = Root.of(certificate);
+    return chain -> root;
+  }
+
+  /** The root that ends the peer's chain, if it has an acceptable fingerprint. */
+  static Roots pinned(Predicate<String> fingerprint) {
+    return chain -> {
+      X509Certificate last = chain[chain.length - 1];
+      if (!fingerprint.test(Certificates.fingerprint(last))) {
+        throw new PeerRefusedException(
+            Reason.OTHER_AUTHORITY,
+            "is not under the root that the invitation names: this is another server, or a proxy"
+                + " that opens TLS. The secret was not sent");
+      }
+      return Root.of(last);
+    };
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    check(CertificateRole.SITE, chain, () -> pkix.checkClientTrusted(chain, authType, engine));
+    check(CertificateRole.SITE, chain, pkix -> pkix.checkClientTrusted(chain, authType, engine));
   }
 
   @Override
@@ -50,7 +90,7 @@ final class RoleTrustManager extends X509ExtendedTrustManager {
     check(
         CertificateRole.COORDINATOR,
         chain,
-        () -> {
+        pkix -> {
           // PKIX skips the host check when the engine does not ask for it: then nothing may pass.
           if (!"HTTPS".equals(engine.getSSLParameters().getEndpointIdentificationAlgorithm())) {
             throw new CertificateException("the check of the host name is off");
@@ -95,7 +135,7 @@ final class RoleTrustManager extends X509ExtendedTrustManager {
 
   @FunctionalInterface
   private interface PathCheck {
-    void run() throws CertificateException;
+    void run(X509ExtendedTrustManager pkix) throws CertificateException;
   }
 
   private void check(CertificateRole role, X509Certificate[] chain, PathCheck path)
@@ -106,12 +146,24 @@ final class RoleTrustManager extends X509ExtendedTrustManager {
             Reason.WRONG_ROLE,
             "is a " + role.title() + "'s, where only a " + expected.title() + " may connect");
       }
+      if (chain.length > MAX_CHAIN) {
+        throw new PeerRefusedException(
+            Reason.INVALID,
+            "comes in a chain of %d, of at most %d".formatted(chain.length, MAX_CHAIN));
+      }
+      Root root = roots.of(chain);
       try {
-        path.run();
+        path.run(root.pkix());
       } catch (CertificateException refusal) {
-        throw diagnosed(chain[0], refusal);
+        throw diagnosed(root.certificate(), chain, refusal);
       }
       PeerIdentity.of(chain[0], expected);
+      // The JDK overlooks an intermediate's extended key usage, which binds the issuer to sites.
+      if (!Arrays.stream(chain).allMatch(expected::isAllowedBy)) {
+        throw new PeerRefusedException(
+            Reason.WRONG_ROLE,
+            "was issued by an intermediate that may not issue a " + expected.title() + "'s");
+      }
     } catch (PeerRefusedException refused) {
       if (provider == TlsProvider.OPENSSL) {
         // Without a code BoringSSL tells the peer "internal_error", which sends people astray.
@@ -123,8 +175,10 @@ final class RoleTrustManager extends X509ExtendedTrustManager {
   }
 
   /** PKIX has said no; find the plainest true reason. The order is from the outside in. */
-  private PeerRefusedException diagnosed(X509Certificate leaf, CertificateException refusal) {
-    if (!isIssuedByRoot(leaf)) {
+  private PeerRefusedException diagnosed(
+      X509Certificate root, X509Certificate[] chain, CertificateException refusal) {
+    X509Certificate leaf = chain[0];
+    if (!TlsMaterial.leadsTo(root, List.of(chain))) {
       return new PeerRefusedException(
           Reason.OTHER_AUTHORITY,
           "was issued by another authority than the one in ca.pem (issuer "
@@ -149,15 +203,6 @@ final class RoleTrustManager extends X509ExtendedTrustManager {
     }
     return new PeerRefusedException(
         Reason.INVALID, "is not valid: " + OneLine.of(refusal), refusal);
-  }
-
-  private boolean isIssuedByRoot(X509Certificate leaf) {
-    try {
-      leaf.verify(root.getPublicKey());
-      return true;
-    } catch (GeneralSecurityException e) {
-      return false;
-    }
   }
 
   private static X509ExtendedTrustManager pkixUnder(X509Certificate root)

@@ -48,7 +48,11 @@ public record SiteName(String value) implements Comparable<SiteName> {
     if (!uri.startsWith(URI_PREFIX)) {
       return Optional.empty();
     }
-    String name = uri.substring(URI_PREFIX.length());
+    return ifValid(uri.substring(URI_PREFIX.length()));
+  }
+
+  /** Returns the site of this name, or nothing if the name breaks the grammar. */
+  public static Optional<SiteName> ifValid(String name) {
     return GRAMMAR.matcher(name).matches() ? Optional.of(new SiteName(name)) : Optional.empty();
   }
 

@@ -1,16 +1,25 @@
 package io.tributary.common.tls;
 
+import static io.tributary.common.config.UserErrorException.refused;
+
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSslContextOption;
+import io.netty.handler.ssl.OpenSslSession;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import java.security.GeneralSecurityException;
+import io.tributary.common.config.UserErrorException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 
 /**
  * The two ends of every connection: TLS 1.3 only, certificates both ways under one root, ALPN
@@ -27,6 +36,12 @@ public final class TlsContexts {
   /** Longest handshake; generous, because many sites may start at once on one machine. */
   public static final long HANDSHAKE_TIMEOUT_MILLIS = 20_000;
 
+  /** The hybrid key exchange: safe as long as either of X25519 and ML-KEM is. */
+  public static final String POST_QUANTUM_GROUP = "X25519MLKEM768";
+
+  /** Most bytes of a peer's certificates under BoringSSL; the JDK takes 32 KiB. */
+  private static final int MAX_CHAIN_BYTES = 16 << 10;
+
   private static final String TLS_1_3 = "TLSv1.3";
 
   private TlsContexts() {}
@@ -38,12 +53,32 @@ public final class TlsContexts {
    *     TlsMaterial#load} has ruled out what a user can do wrong
    */
   public static SslContext forCoordinator(TlsMaterial material, TlsProvider provider) {
+    return forCoordinator(material, provider, false);
+  }
+
+  /**
+   * The same, with or without other groups than {@link #POST_QUANTUM_GROUP}.
+   *
+   * @throws UserErrorException when the group is required and the provider lacks it
+   */
+  public static SslContext forCoordinator(
+      TlsMaterial material, TlsProvider provider, boolean requirePostQuantum) {
+    // With the root: a site that joins knows only its fingerprint.
+    List<X509Certificate> chain =
+        Stream.concat(
+                material.chain().stream(),
+                Stream.of(material.root())
+                    .filter(root -> TlsMaterial.leadsTo(root, material.chain())))
+            .distinct()
+            .toList();
     return build(
-        SslContextBuilder.forServer(material.key(), material.chain())
-            .clientAuth(ClientAuth.REQUIRE),
-        material,
+        SslContextBuilder.forServer(material.key(), chain)
+            .clientAuth(ClientAuth.REQUIRE)
+            .trustManager(
+                new RoleTrustManager(
+                    RoleTrustManager.only(material.root()), CertificateRole.SITE, provider)),
         provider,
-        CertificateRole.SITE);
+        requirePostQuantum);
   }
 
   /**
@@ -53,13 +88,45 @@ public final class TlsContexts {
    * @throws IllegalStateException as {@link #forCoordinator}
    */
   public static SslContext forSite(TlsMaterial material, TlsProvider provider) {
+    return forSite(material, provider, false);
+  }
+
+  /** The same, with or without other groups than {@link #POST_QUANTUM_GROUP}. */
+  public static SslContext forSite(
+      TlsMaterial material, TlsProvider provider, boolean requirePostQuantum) {
     return build(
-        SslContextBuilder.forClient()
-            .keyManager(material.key(), material.chain())
-            .endpointIdentificationAlgorithm("HTTPS"),
-        material,
+        client(RoleTrustManager.only(material.root()), provider)
+            .keyManager(material.key(), material.chain()),
         provider,
-        CertificateRole.COORDINATOR);
+        requirePostQuantum);
+  }
+
+  /**
+   * Makes the context of a caller without a certificate. It checks all that a site checks.
+   *
+   * @param root whether a root with this {@link Certificates#fingerprint} is the federation's
+   */
+  public static SslContext forGuest(
+      Predicate<String> root, TlsProvider provider, boolean requirePostQuantum) {
+    return build(client(RoleTrustManager.pinned(root), provider), provider, requirePostQuantum);
+  }
+
+  /** The same for a caller that has the root. */
+  public static SslContext forGuest(X509Certificate root, TlsProvider provider) {
+    return build(client(RoleTrustManager.only(root), provider), provider, false);
+  }
+
+  private static SslContextBuilder client(RoleTrustManager.Roots roots, TlsProvider provider) {
+    return SslContextBuilder.forClient()
+        .endpointIdentificationAlgorithm("HTTPS")
+        .trustManager(new RoleTrustManager(roots, CertificateRole.COORDINATOR, provider));
+  }
+
+  /** The group of a session's key exchange. */
+  public static String group(SSLSession session) {
+    return session instanceof OpenSslSession open
+        ? open.getNamedGroup()
+        : "not told by the JDK's TLS";
   }
 
   /** Makes the first handler of an accepted connection. */
@@ -89,15 +156,24 @@ public final class TlsContexts {
   }
 
   private static SslContext build(
-      SslContextBuilder builder,
-      TlsMaterial material,
-      TlsProvider provider,
-      CertificateRole expected) {
+      SslContextBuilder builder, TlsProvider provider, boolean requirePostQuantum) {
+    if (provider == TlsProvider.OPENSSL) {
+      builder
+          .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, MAX_CHAIN_BYTES)
+          .option(
+              OpenSslContextOption.GROUPS,
+              requirePostQuantum
+                  ? new String[] {POST_QUANTUM_GROUP}
+                  : new String[] {POST_QUANTUM_GROUP, "X25519", "P-256", "P-384"});
+    } else if (requirePostQuantum) {
+      throw refused(
+          "tls.require-post-quantum is true, but %s needs BoringSSL, which is not loaded: `tributary doctor` says why"
+              .formatted(POST_QUANTUM_GROUP));
+    }
     try {
       return builder
           .sslProvider(provider.netty())
           .protocols(TLS_1_3)
-          .trustManager(new RoleTrustManager(material.root(), expected, provider))
           .applicationProtocolConfig(
               new ApplicationProtocolConfig(
                   Protocol.ALPN,
@@ -105,8 +181,8 @@ public final class TlsContexts {
                   SelectedListenerFailureBehavior.ACCEPT,
                   PROTOCOL))
           .build();
-    } catch (SSLException | GeneralSecurityException e) {
-      throw new IllegalStateException(provider + " cannot use " + material, e);
+    } catch (SSLException e) {
+      throw new IllegalStateException(provider + " cannot use the certificates", e);
     }
   }
 }

@@ -1,9 +1,11 @@
 package io.tributary.common.tls;
 
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.tributary.common.config.OneLine;
 import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
@@ -30,6 +32,10 @@ public final class TlsFailure {
   private static final Pattern JDK_ALERT = Pattern.compile("Received fatal alert: ([a-z0-9_]+)");
 
   private static final int MAX_CAUSES = 16;
+
+  private static final String NO_GROUP =
+      "the two ends have no key exchange in common; with tls.require-post-quantum both need "
+          + TlsContexts.POST_QUANTUM_GROUP;
 
   private TlsFailure() {}
 
@@ -100,6 +106,15 @@ public final class TlsFailure {
       return Optional.of(
           "refused the " + other + ": it does not offer TLS 1.3, and nothing older will do");
     }
+    if (message.contains("no_shared_group")) {
+      return Optional.of("refused the " + other + ": " + NO_GROUP);
+    }
+    if (cause instanceof ConnectTimeoutException
+        || cause instanceof NoRouteToHostException
+        || message.contains("network is unreachable")) {
+      return Optional.of(
+          "the " + other + " cannot be reached: does a firewall stand between, is a proxy needed?");
+    }
     if (cause instanceof SslHandshakeTimeoutException) {
       return Optional.of(
           "the %s did not finish the TLS handshake within %s ms"
@@ -157,6 +172,11 @@ public final class TlsFailure {
                           + " authority; the coordinator's log says which it is not"
                       : "the site trusts another ca.pem, dials a host that is not in the"
                           + " certificate, or its clock is wrong; the site's log says which");
+      case "handshake_failure" ->
+          "the "
+              + other
+              + " ended the TLS handshake with the alert handshake_failure: it may be that "
+              + NO_GROUP;
       case "protocol_version" -> "the " + other + " does not accept TLS 1.3";
       case "no_application_protocol" ->
           "the " + other + " does not speak " + TlsContexts.PROTOCOL + " (ALPN)";

@@ -119,9 +119,7 @@ public record TlsMaterial(
     } catch (PeerRefusedException e) {
       throw failed(certificate + " " + e.getMessage() + ": " + remedy(role));
     }
-    try {
-      chain.get(chain.size() - 1).verify(trusted.getPublicKey());
-    } catch (GeneralSecurityException e) {
+    if (!leadsTo(trusted, chain)) {
       throw failed(
           ("%s was not issued by the authority in %s: take both files from the same directory, or"
                   + " %s")
@@ -134,6 +132,41 @@ public record TlsMaterial(
               .formatted(key, certificate, remedy(role)));
     }
     return new TlsMaterial(role, trusted, chain, privateKey);
+  }
+
+  /**
+   * Checks a chain that was issued for a site's key, before the site keeps it.
+   *
+   * @throws UserErrorException when it is of another root, site or key, or not in date here
+   */
+  public static TlsMaterial issued(
+      SiteName site,
+      X509Certificate root,
+      List<X509Certificate> chain,
+      PrivateKey key,
+      Clock clock) {
+    X509Certificate own = chain.get(0);
+    if (!leadsTo(root, chain)
+        || !PeerIdentity.Site.of(own).name().equals(site)
+        || !belongTogether(key, own.getPublicKey())) {
+      throw failed(
+          "the new certificate is not of this federation's root, of site %s and of the key that was made here: ask the coordinator's operator"
+              .formatted(site));
+    }
+    requireInDate(own, "the new certificate", clock.instant(), "ask for another one");
+    return new TlsMaterial(CertificateRole.SITE, root, chain, key);
+  }
+
+  /** Whether each certificate was signed by the next one, and the last by the root. */
+  static boolean leadsTo(X509Certificate root, List<X509Certificate> chain) {
+    try {
+      for (int i = 0; i < chain.size(); i++) {
+        chain.get(i).verify((i + 1 < chain.size() ? chain.get(i + 1) : root).getPublicKey());
+      }
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
   }
 
   /** Names the owner, never the key. */
@@ -159,7 +192,7 @@ public record TlsMaterial(
   }
 
   private static void requireInDate(
-      X509Certificate certificate, Path file, Instant now, String remedy) {
+      X509Certificate certificate, Object file, Instant now, String remedy) {
     try {
       PeerIdentity.requireInDate(certificate, now);
     } catch (PeerRefusedException e) {
@@ -171,7 +204,9 @@ public record TlsMaterial(
 
   private static String remedy(CertificateRole role) {
     return switch (role) {
-      case SITE -> "issue a new one with `tributary certs issue --site NAME`";
+      case SITE ->
+          "get a new one: `tributary client join` with a new invitation, or `tributary certs issue"
+              + " --site NAME`";
       case COORDINATOR, RECEIPTS -> "renew it with `tributary certs issue --coordinator`";
     };
   }

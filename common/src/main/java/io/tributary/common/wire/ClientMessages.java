@@ -2,6 +2,7 @@ package io.tributary.common.wire;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
@@ -150,6 +151,25 @@ public final class ClientMessages {
   public static Envelope logRequest(String run, int fromSequence) {
     return Envelope.newBuilder()
         .setLogRequest(LogRequest.newBuilder().setRunId(run).setFromSequence(fromSequence))
+        .build();
+  }
+
+  /** Asks for a first certificate, with the secret of an invitation. */
+  public static Envelope enrolment(byte[] pkcs10, byte[] secret) {
+    return Envelope.newBuilder()
+        .setCertificateRequest(
+            CertificateRequest.newBuilder()
+                .setPkcs10(ByteString.copyFrom(pkcs10))
+                .setSecret(ByteString.copyFrom(secret)))
+        .build();
+  }
+
+  /**
+   * Asks whether the connection's certificate is good, and for a later one if it is to be renewed.
+   */
+  public static Envelope certificate(boolean renew) {
+    return Envelope.newBuilder()
+        .setCertificateRequest(CertificateRequest.newBuilder().setRenew(renew))
         .build();
   }
 

@@ -1,11 +1,18 @@
 package io.tributary.common.wire;
 
 import io.netty.channel.Channel;
+import io.netty.util.NetUtil;
 import io.tributary.common.tls.PeerGate;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.v1.RefusalCode;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Counts a server's connections, and those of them whose peer is not known yet, so that strangers
@@ -13,7 +20,10 @@ import java.util.Set;
  *
  * <p>When there are too many unfinished handshakes the oldest makes room, not the newest: a site
  * needs a fraction of a second for its own, a stranger who only holds connections open loses them.
- * One remote address may have half of them at most, but for loopback, where all are one machine.
+ * One remote address may have half of them at most, but for 127.0.0.1 and ::1, where a whole
+ * federation may run. An IPv6 network of 64 bits is one address.
+ *
+ * <p>It also keeps the rates of {@link WireLimits} for each address and site.
  */
 final class ConnectionQuota {
   private final WireLimits limits;
@@ -23,7 +33,20 @@ final class ConnectionQuota {
   private final Set<Share> handshakes = new LinkedHashSet<>(); // oldest first
   private int connections;
 
+  private final RateLimit<String> failures;
+  private final RateLimit<String> secrets;
+  private final RateLimit<SiteName> arrivals;
+  private final RateLimit<SiteName> messages;
+
   ConnectionQuota(WireLimits limits) {
+    this(limits, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+  }
+
+  ConnectionQuota(WireLimits limits, LongSupplier nowMillis) {
+    this.failures = new RateLimit<>(WireLimits.FAILURES_OF_ADDRESS, nowMillis);
+    this.secrets = new RateLimit<>(WireLimits.SECRETS_OF_ADDRESS, nowMillis);
+    this.arrivals = new RateLimit<>(WireLimits.CONNECTIONS_OF_SITE, nowMillis);
+    this.messages = new RateLimit<>(WireLimits.MESSAGES_OF_SITE, nowMillis);
     this.limits = limits;
     this.maxHandshakesPerAddress = Math.max(1, limits.maxConcurrentHandshakes() / 2);
   }
@@ -31,19 +54,61 @@ final class ConnectionQuota {
   /** One connection's share; given back when its channel closes. */
   final class Share {
     private final Channel channel;
-    private final InetAddress address; // null where it does not count
+    private final long waitMillis;
+    private final String address; // null where it does not count
 
     private Share(Channel channel) {
       this.channel = channel;
       InetAddress remote =
           channel.remoteAddress() instanceof InetSocketAddress inet ? inet.getAddress() : null;
-      this.address = remote == null || remote.isLoopbackAddress() ? null : remote;
+      this.address =
+          remote == null || remote.equals(NetUtil.LOCALHOST4) || remote.equals(NetUtil.LOCALHOST6)
+              ? null
+              : HexFormat.of().formatHex(Arrays.copyOf(remote.getAddress(), Long.BYTES));
+      this.waitMillis =
+          address == null ? 0 : failures.take(address, 1, WireLimits.HANDSHAKE_WAIT_MILLIS);
+    }
+
+    /** How long the handshake waits, because many of this address have failed. */
+    long waitMillis() {
+      return waitMillis;
+    }
+
+    /** TLS has proved a site; throws a {@link ProtocolException} when it connects too often. */
+    void identified(SiteName site) {
+      if (arrivals.take(site, 1, 0) < 0) {
+        throw new ProtocolException(
+            RefusalCode.REFUSAL_CODE_LIMIT_EXCEEDED,
+            "site %s connects more often than once in %d ms: pause between attempts"
+                .formatted(site, WireLimits.CONNECTIONS_OF_SITE.intervalMillis()));
+      }
+    }
+
+    /** A guest tries a secret; throws a {@link ProtocolException} after too many wrong ones. */
+    void triesSecret() {
+      if (secrets.take(address, 1, 0) < 0) {
+        throw new ProtocolException(
+            RefusalCode.REFUSAL_CODE_LIMIT_EXCEEDED,
+            "too many enrolments from this address were refused: try again in a minute");
+      }
+    }
+
+    /** The secret was right. */
+    void enrolled() {
+      secrets.refund(address);
+    }
+
+    /** Counts a site's control message; returns for how long its connection is not to be read. */
+    long pauseMillis(SiteName site, int bytes) {
+      return messages.take(site, 1 + bytes / WireLimits.MESSAGE_BYTES, Long.MAX_VALUE);
     }
 
     /** The peer is known: it no longer counts as a handshake. */
     void opened() {
       synchronized (ConnectionQuota.this) {
-        handshakes.remove(this);
+        if (handshakes.remove(this)) {
+          failures.refund(address);
+        }
       }
     }
 
@@ -64,7 +129,7 @@ final class ConnectionQuota {
     Share share = new Share(channel);
     Share evicted;
     synchronized (this) {
-      if (connections >= limits.maxConnections()) {
+      if (share.waitMillis < 0 || connections >= limits.maxConnections()) {
         return null;
       }
       evicted = evict(share);

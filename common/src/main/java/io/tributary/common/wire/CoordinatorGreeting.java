@@ -2,6 +2,8 @@ package io.tributary.common.wire;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.wire.v1.CertificateAnswer;
+import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Hello;
 import io.tributary.common.wire.v1.RefusalCode;
@@ -16,7 +18,8 @@ record CoordinatorGreeting(
     String software,
     String address,
     Function<Caller, CompletableFuture<WireListener>> admission,
-    Runnable whenOpened,
+    Registrar registrar,
+    ConnectionQuota.Share share,
     StrangerLog strangers)
     implements Greeting {
   @Override
@@ -67,7 +70,39 @@ record CoordinatorGreeting(
 
   @Override
   public void opened(WireConnection connection) {
-    whenOpened.run();
+    share.opened();
+  }
+
+  @Override
+  public void identified(PeerIdentity peer) {
+    if (peer instanceof PeerIdentity.Site site) {
+      registrar.check(site); // first: a revoked key must not use up the rate of the site's new one
+      share.identified(site.name());
+    }
+  }
+
+  @Override
+  public CompletableFuture<CertificateAnswer> answer(
+      PeerIdentity peer, CertificateRequest request) {
+    if (peer == null) {
+      share.triesSecret();
+    }
+    return registrar
+        .answer(Optional.ofNullable((PeerIdentity.Site) peer), request)
+        .thenApply(
+            answer -> {
+              if (peer == null) {
+                share.enrolled();
+              } else {
+                share.opened();
+              }
+              return answer;
+            });
+  }
+
+  @Override
+  public long pauseMillis(PeerIdentity peer, Envelope message) {
+    return share.pauseMillis(((PeerIdentity.Site) peer).name(), message.getSerializedSize());
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.tributary.common.wire;
 
 import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.wire.v1.CertificateAnswer;
+import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.RefusalCode;
 import java.util.List;
@@ -45,6 +47,24 @@ interface Greeting {
 
   /** Returns what this side says first, once TLS has proved the peer. */
   Optional<Envelope> first();
+
+  /** TLS has proved the peer; a {@link ProtocolException} refuses it. */
+  default void identified(PeerIdentity peer) {}
+
+  /**
+   * Answers a request that came in place of the first message; the connection ends with it.
+   *
+   * @param peer null for one without a certificate
+   */
+  default CompletableFuture<CertificateAnswer> answer(
+      PeerIdentity peer, CertificateRequest request) {
+    throw new ProtocolException("a site issues no certificates");
+  }
+
+  /** Counts a control message; returns for how long the connection is not to be read. */
+  default long pauseMillis(PeerIdentity peer, Envelope message) {
+    return 0;
+  }
 
   /**
    * Checks the peer's first message.

@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -11,19 +14,31 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.proxy.HttpProxyHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.resolver.DefaultAddressResolverGroup;
+import io.netty.resolver.NoopAddressResolverGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.GenericFutureListener;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsFailure;
+import io.tributary.common.wire.v1.CertificateAnswer;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.RefusalCode;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
 
 /**
  * The site's end of the wire: one thread that opens connections to the coordinator. When and how
@@ -69,11 +84,152 @@ public final class WireClient implements AutoCloseable {
       String software,
       ByteString homeId,
       WireListener listener) {
-    String dialed = host + ":" + port;
+    return connect(new Route(host, port, null), tls, limits, site, software, homeId, listener);
+  }
+
+  /** The same, through a proxy if the route has one. */
+  public CompletableFuture<WireConnection> connect(
+      Route route,
+      SslContext tls,
+      WireLimits limits,
+      SiteName site,
+      String software,
+      ByteString homeId,
+      WireListener listener) {
     CompletableFuture<WireConnection> connected = new CompletableFuture<>();
     Greeting greeting = new SiteGreeting(limits, site, software, homeId, listener, connected);
+    dial(
+        route,
+        tls,
+        limits,
+        decoder -> new WireSession(limits, greeting, decoder, budget, route.address()),
+        connected);
+    return connected;
+  }
+
+  /**
+   * Asks about a certificate on a connection of its own, which disturbs no other one of the site.
+   *
+   * @param verified is given the session once the coordinator has proved itself; nothing is sent
+   *     before
+   * @return fails with a {@link WireConnectException}
+   */
+  public CompletableFuture<CertificateAnswer> ask(
+      Route route, SslContext tls, Envelope request, Consumer<SSLSession> verified) {
+    CompletableFuture<CertificateAnswer> answer = new CompletableFuture<>();
+    dial(
+        route,
+        tls,
+        WireLimits.DEFAULT,
+        decoder -> new Question(route, request, verified, answer),
+        answer);
+    return answer;
+  }
+
+  /** Sends one message, and takes one. */
+  private static final class Question extends ChannelInboundHandlerAdapter {
+    private final Route route;
+    private final Envelope request;
+    private final Consumer<SSLSession> verified;
+    private final CompletableFuture<CertificateAnswer> answer;
+
+    Question(
+        Route route,
+        Envelope request,
+        Consumer<SSLSession> verified,
+        CompletableFuture<CertificateAnswer> answer) {
+      this.route = route;
+      this.request = request;
+      this.verified = verified;
+      this.answer = answer;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+      long millis = WireLimits.DEFAULT.handshakeTimeoutMillis();
+      Future<?> late =
+          context
+              .executor()
+              .schedule(
+                  () -> fail("gave no answer within " + millis + " ms", null),
+                  millis,
+                  TimeUnit.MILLISECONDS);
+      var unused =
+          answer.whenComplete(
+              (given, failure) -> {
+                late.cancel(false);
+                var unusedClose = context.close();
+              });
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+      if (event instanceof PeerGate.Opened) {
+        verified.accept(context.pipeline().get(SslHandler.class).engine().getSession());
+        var unused = context.writeAndFlush(FrameEncoder.control(context.alloc(), request));
+      } else if (event instanceof PeerGate.Refused refused) {
+        // In the next turn: where a proxy has failed, its reason comes first.
+        context
+            .executor()
+            .execute(
+                () ->
+                    answer.completeExceptionally(new WireConnectException(refused.reason(), null)));
+      }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object frame) {
+      Envelope message =
+          frame instanceof Frame.Control control
+              ? control.message()
+              : Envelope.getDefaultInstance();
+      if (message.hasCertificateAnswer()) {
+        answer.complete(message.getCertificateAnswer());
+      } else if (message.hasRefusal()) {
+        fail(
+            "refuses: " + OneLine.of(message.getRefusal().getReason()),
+            message.getRefusal().getCode());
+      } else {
+        fail("broke the protocol", null);
+      }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      fail("is lost: " + OneLine.of(cause), null);
+    }
+
+    private void fail(String what, RefusalCode code) {
+      answer.completeExceptionally(
+          new WireConnectException("the coordinator at " + route.address() + " " + what, code));
+    }
+  }
+
+  private void dial(
+      Route route,
+      SslContext tls,
+      WireLimits limits,
+      Function<FrameDecoder, ChannelHandler> last,
+      CompletableFuture<?> connected) {
+    String host = route.host();
+    int port = route.port();
+    String dialed = route.address();
+    GenericFutureListener<io.netty.util.concurrent.Future<Object>> explain =
+        step -> {
+          if (!step.isSuccess()) {
+            String reason =
+                route.proxy() == null
+                    ? TlsFailure.explain(step.cause(), CertificateRole.SITE, dialed)
+                    : route.explainProxy(step.cause());
+            connected.completeExceptionally(new WireConnectException(reason, null));
+          }
+        };
     ChannelFuture dialing =
         new Bootstrap()
+            .resolver(
+                route.proxy() == null
+                    ? DefaultAddressResolverGroup.INSTANCE
+                    : NoopAddressResolverGroup.INSTANCE)
             .group(group)
             .channel(NioSocketChannel.class)
             .option(
@@ -87,23 +243,22 @@ public final class WireClient implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel channel) {
+                    if (route.proxy() != null) {
+                      HttpProxyHandler tunnel = route.tunnel();
+                      tunnel.connectFuture().addListener(explain);
+                      channel.pipeline().addLast(tunnel);
+                    }
                     SslHandler handshake = TlsContexts.dialing(tls, channel.alloc(), host, port);
                     handshake.setHandshakeTimeoutMillis(limits.handshakeTimeoutMillis());
                     FrameDecoder decoder = new FrameDecoder(limits);
                     channel
                         .pipeline()
                         .addLast(handshake, PeerGate.atSite(dialed, clock), decoder)
-                        .addLast(new WireSession(limits, greeting, decoder, budget, dialed));
+                        .addLast(last.apply(decoder));
                   }
                 })
             .connect(InetSocketAddress.createUnresolved(TlsContexts.withoutBrackets(host), port));
-    dialing.addListener(
-        dialed0 -> {
-          if (!dialed0.isSuccess()) {
-            String reason = TlsFailure.explain(dialed0.cause(), CertificateRole.SITE, dialed);
-            connected.completeExceptionally(new WireConnectException(reason, null));
-          }
-        });
+    dialing.addListener(explain);
     Channel channel = dialing.channel();
     var unused =
         connected.whenComplete(
@@ -112,7 +267,6 @@ public final class WireClient implements AutoCloseable {
                 var unusedClose = channel.close();
               }
             });
-    return connected;
   }
 
   static String hostAndPort(InetSocketAddress address) {

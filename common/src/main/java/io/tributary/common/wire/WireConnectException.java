@@ -23,10 +23,11 @@ public final class WireConnectException extends IOException {
 
   /**
    * Tells whether trying again may help without anybody changing software or certificates: not
-   * after an incompatible version or a wrong identity.
+   * after an incompatible version, a wrong identity or a revocation.
    */
   public boolean mayPass() {
     return refusal != RefusalCode.REFUSAL_CODE_INCOMPATIBLE_VERSION
-        && refusal != RefusalCode.REFUSAL_CODE_IDENTITY;
+        && refusal != RefusalCode.REFUSAL_CODE_IDENTITY
+        && refusal != RefusalCode.REFUSAL_CODE_REVOKED;
   }
 }

@@ -53,6 +53,14 @@ public interface WireConnection {
   /** Tells whether messages can still be sent. */
   boolean isOpen();
 
+  /**
+   * Whether this side has closed because the peer broke the protocol; asked in {@link
+   * WireListener#closed}.
+   */
+  default boolean brokeProtocol() {
+    return false;
+  }
+
   /** Returns the peer's address. */
   SocketAddress remoteAddress();
 

@@ -50,6 +50,33 @@ public record WireLimits(
   /** Room that a frame with a manifest leaves for the rest: the job, the key. */
   private static final int BESIDE_MANIFEST_BYTES = 256 * KIB;
 
+  /** From the accepted connection of a peer without a certificate to its end. */
+  static final long GUEST_MILLIS = 10_000;
+
+  /** Connections of one address that come to nothing. */
+  static final RateLimit.Rate FAILURES_OF_ADDRESS = new RateLimit.Rate(256, 50);
+
+  /** Longest time that a connection of an address beyond its rate waits for its handshake. */
+  static final long HANDSHAKE_WAIT_MILLIS = 5_000;
+
+  /** Refused enrolments of one address. */
+  static final RateLimit.Rate SECRETS_OF_ADDRESS = new RateLimit.Rate(10, 6_000);
+
+  /** Connections of one site. */
+  static final RateLimit.Rate CONNECTIONS_OF_SITE = new RateLimit.Rate(100, 200);
+
+  /** Control messages of one site; beyond it, its connection is read more slowly. */
+  static final RateLimit.Rate MESSAGES_OF_SITE = new RateLimit.Rate(5_000, 1);
+
+  /** A control message counts once more for each so many bytes. */
+  static final int MESSAGE_BYTES = 4 * KIB;
+
+  /** Fewer bytes of an unfinished frame are no sign of life. */
+  static final int LIFE_SIGN_BYTES = 256;
+
+  /** How long the holder of a revoked key has to read the refusal. */
+  static final long REVOKED_CLOSE_MILLIS = 400;
+
   /** The bounds that deployments use. */
   public static final WireLimits DEFAULT =
       new WireLimits(

@@ -21,6 +21,8 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.PeerGate;
+import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.RefusalCode;
@@ -28,6 +30,7 @@ import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -51,6 +54,7 @@ public final class WireServer implements AutoCloseable {
   private final WireLimits limits;
   private final String software;
   private final Function<Caller, CompletableFuture<WireListener>> admission;
+  private final Registrar registrar;
   private final Clock clock;
   private final ConnectionQuota quota;
   private final StrangerLog strangers;
@@ -64,7 +68,9 @@ public final class WireServer implements AutoCloseable {
       WireLimits limits,
       String software,
       Function<Caller, CompletableFuture<WireListener>> admission,
+      Registrar registrar,
       Clock clock) {
+    this.registrar = registrar;
     this.tls = Objects.requireNonNull(tls, "tls");
     this.limits = Objects.requireNonNull(limits, "limits");
     this.software = Objects.requireNonNull(software, "software");
@@ -98,7 +104,19 @@ public final class WireServer implements AutoCloseable {
       String software,
       Function<Caller, CompletableFuture<WireListener>> admission,
       Clock clock) {
-    WireServer server = new WireServer(tls, limits, software, admission, clock);
+    return start(address, tls, limits, software, admission, Registrar.NONE, clock);
+  }
+
+  /** The same for a federation whose certificates are issued, renewed and revoked. */
+  public static WireServer start(
+      InetSocketAddress address,
+      SslContext tls,
+      WireLimits limits,
+      String software,
+      Function<Caller, CompletableFuture<WireListener>> admission,
+      Registrar registrar,
+      Clock clock) {
+    WireServer server = new WireServer(tls, limits, software, admission, registrar, clock);
     try {
       server.listen(address);
       return server;
@@ -160,19 +178,66 @@ public final class WireServer implements AutoCloseable {
     String peer = WireClient.hostAndPort(channel.remoteAddress());
     ConnectionQuota.Share share = quota.take(channel);
     if (share == null) {
-      strangers.add("peer at " + peer, "turned away: no room beside " + quota);
+      strangers.add(
+          "peer at " + peer,
+          "turned away: no room beside " + quota + "; or too many failures of its address");
       var unused = channel.close();
       return;
     }
+    if (share.waitMillis() == 0) {
+      secure(channel, peer, share);
+      return;
+    }
+    channel.config().setAutoRead(false);
+    var unused =
+        channel
+            .eventLoop()
+            .schedule(
+                () -> {
+                  if (channel.isActive()) {
+                    secure(channel, peer, share);
+                    channel.config().setAutoRead(true);
+                  }
+                },
+                share.waitMillis(),
+                MILLISECONDS);
+  }
+
+  private void secure(SocketChannel channel, String peer, ConnectionQuota.Share share) {
     SslHandler handshake = TlsContexts.accepting(tls, channel.alloc());
+    PeerGate gate = PeerGate.atCoordinator(clock);
+    if (registrar.invites()) {
+      gate.takeGuests(handshake);
+    }
     handshake.setHandshakeTimeoutMillis(limits.handshakeTimeoutMillis());
     FrameDecoder decoder = new FrameDecoder(limits);
     Greeting greeting =
-        new CoordinatorGreeting(limits, software, peer, admission, share::opened, strangers);
+        new CoordinatorGreeting(limits, software, peer, admission, registrar, share, strangers);
     WireSession session = new WireSession(limits, greeting, decoder, budget, peer);
-    channel.pipeline().addLast(handshake, PeerGate.atCoordinator(clock), decoder, session);
+    channel.pipeline().addLast(handshake, gate, decoder, session);
     sessions.add(session); // only now: close() uses what the pipeline has given it
     channel.closeFuture().addListener(closed -> sessions.remove(session));
+  }
+
+  /**
+   * Asks the registrar about every connection again; closes those it refuses, and returns their
+   * sites.
+   */
+  public Set<SiteName> checkAgain() {
+    Set<SiteName> cut = new TreeSet<>();
+    for (WireSession session : sessions) {
+      if (session.peer() instanceof PeerIdentity.Site site) {
+        try {
+          registrar.check(site);
+        } catch (ProtocolException e) {
+          if (session.isOpen()) {
+            cut.add(site.name());
+          }
+          session.close(Refusal.newBuilder().setCode(e.code()).setReason(e.getMessage()).build());
+        }
+      }
+    }
+    return cut;
   }
 
   /** Returns the port it listens on. */

@@ -10,6 +10,8 @@ import io.netty.util.concurrent.Future;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.tls.TlsContexts;
+import io.tributary.common.wire.v1.CertificateAnswer;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.RefusalCode;
@@ -60,9 +62,10 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
 
   private ChannelHandlerContext context;
   private Outbound outbound;
-  private PeerIdentity peer; // from GREETING on
+  private volatile PeerIdentity peer; // from GREETING on; a guest has none
   private Greeting.Agreement agreement; // from OPEN on
-  private Future<?> timer; // handshake timeout, then heartbeat, then close timeout
+  private java.util.concurrent.ScheduledFuture<?>
+      timer; // handshake timeout, then heartbeat, then close timeout
   private String endReason; // the first reason is the true one
   private RefusalCode endCode; // of the refusal that was sent or received, else null
   private boolean judging; // the peer's first message
@@ -70,6 +73,9 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
   private int silentTicks;
   private long bytesAtLastTick; // that had arrived
   private boolean paused;
+  private boolean slowed; // the peer is beyond its rate of messages
+  private Future<?> slowedUntil;
+  private boolean answered; // a request about a certificate
 
   WireSession(
       WireLimits limits,
@@ -98,7 +104,25 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     if (event instanceof PeerGate.Opened opened && state == State.SECURING) {
       peer = opened.peer();
       state = State.GREETING;
-      greeting.first().ifPresent(outbound::write);
+      try {
+        greeting.identified(peer);
+        greeting.first().ifPresent(outbound::write);
+      } catch (RuntimeException e) {
+        refuse(e);
+      }
+    } else if (event instanceof PeerGate.Guest && state == State.SECURING) {
+      state = State.GREETING;
+      long usedMillis = limits.handshakeTimeoutMillis() - timer.getDelay(TimeUnit.MILLISECONDS);
+      timer.cancel(false);
+      Runnable late =
+          () ->
+              end(
+                  "has no certificate, and did not ask for one within "
+                      + WireLimits.GUEST_MILLIS
+                      + " ms");
+      timer =
+          ctx.executor()
+              .schedule(late, WireLimits.GUEST_MILLIS - usedMillis, TimeUnit.MILLISECONDS);
     } else if (event instanceof PeerGate.Refused refused) {
       end(refused.reason());
     } else if (event instanceof SslCloseCompletionEvent) {
@@ -156,12 +180,22 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
         throw new ProtocolException(message.getMessageCase() + " came before hello was answered");
       }
       judging = true;
+      if (message.hasCertificateRequest()) {
+        var unused =
+            greeting
+                .answer(peer, message.getCertificateRequest())
+                .whenComplete(
+                    (answer, failure) -> onEventLoop(() -> judged(() -> part(answer), failure)));
+        return;
+      }
       var unused =
           greeting
               .check(peer, message)
-              .whenComplete((agreed, failure) -> onEventLoop(() -> judged(agreed, failure)));
+              .whenComplete(
+                  (agreed, failure) -> onEventLoop(() -> judged(() -> open(agreed), failure)));
       return;
     }
+    slowDown(greeting.pauseMillis(peer, message));
     switch (message.getMessageCase()) {
       case HELLO, WELCOME ->
           throw new ProtocolException(message.getMessageCase() + " came a second time");
@@ -174,13 +208,40 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     }
   }
 
-  private void judged(Greeting.Agreement agreed, Throwable failure) {
+  private void slowDown(long millis) {
+    if (millis > 0) {
+      if (slowed) {
+        slowedUntil.cancel(false);
+      }
+      slowed = true;
+      setPaused(paused);
+      slowedUntil =
+          context
+              .executor()
+              .schedule(
+                  () -> {
+                    slowed = false;
+                    setPaused(paused);
+                  },
+                  millis,
+                  TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void part(CertificateAnswer answer) {
+    answered = true;
+    outbound.write(Envelope.newBuilder().setCertificateAnswer(answer).build());
+    leave("answered");
+    linger();
+  }
+
+  private void judged(Runnable agreed, Throwable failure) {
     if (state != State.GREETING) {
       return; // the peer is gone
     }
     try {
       if (failure == null) {
-        open(agreed);
+        agreed.run();
       } else {
         refuse(failure instanceof CompletionException ? failure.getCause() : failure);
       }
@@ -201,7 +262,11 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
             .executor()
             .scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
     state = State.OPEN;
-    LOG.info("{}: connected", this);
+    SslHandler tls = context.pipeline().get(SslHandler.class);
+    LOG.info(
+        "{}: connected{}",
+        this,
+        tls == null ? "" : ", TLS group " + TlsContexts.group(tls.engine().getSession()));
     try {
       agreed.listener().opened(this);
     } finally {
@@ -216,8 +281,11 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
   private void tick() {
     // Over a slow link one chunk may take longer than the timeout: its bytes are a life sign too.
     long arrived = decoder.bytesArrived();
-    silentTicks = paused || arrived != bytesAtLastTick ? 0 : silentTicks + 1;
-    bytesAtLastTick = arrived;
+    silentTicks++;
+    if (paused || slowed || arrived - bytesAtLastTick >= WireLimits.LIFE_SIGN_BYTES) {
+      silentTicks = 0;
+      bytesAtLastTick = arrived;
+    }
     if (silentTicks * agreement.heartbeatIntervalMillis() > limits.idleTimeoutMillis()) {
       end("sent nothing for more than " + limits.idleTimeoutMillis() + " ms");
       return;
@@ -256,7 +324,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
       } catch (RuntimeException e) {
         LOG.error("{}: the listener failed to take the end of the connection", this, e);
       }
-    } else {
+    } else if (!answered) {
       greeting.failed(toString(), reason, endCode);
     }
   }
@@ -308,13 +376,17 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
    */
   private void linger() {
     timer.cancel(false);
-    long millis = limits.closeTimeoutMillis();
+    long millis =
+        endCode == RefusalCode.REFUSAL_CODE_REVOKED
+            ? WireLimits.REVOKED_CLOSE_MILLIS
+            : limits.closeTimeoutMillis();
     timer = context.executor().schedule(this::disconnect, millis, TimeUnit.MILLISECONDS);
     context.channel().config().setAutoRead(true);
     SslHandler tls = context.pipeline().get(SslHandler.class);
     if (tls == null) {
       context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     } else {
+      tls.setCloseNotifyFlushTimeoutMillis(millis);
       var unused = tls.closeOutbound();
     }
   }
@@ -393,7 +465,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     if (state == State.OPEN) {
       paused = pause;
       silentTicks = 0;
-      context.channel().config().setAutoRead(!pause);
+      context.channel().config().setAutoRead(!pause && !slowed);
     }
   }
 
@@ -409,6 +481,13 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     } catch (RejectedExecutionException e) {
       return false;
     }
+  }
+
+  @Override
+  public boolean brokeProtocol() {
+    return refusing
+        && (endCode == RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR
+            || endCode == RefusalCode.REFUSAL_CODE_LIMIT_EXCEEDED);
   }
 
   @Override

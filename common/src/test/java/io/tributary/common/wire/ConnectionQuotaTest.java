@@ -1,15 +1,18 @@
 package io.tributary.common.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.tributary.common.tls.PeerGate;
+import io.tributary.common.tls.SiteName;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ConnectionQuotaTest {
@@ -121,5 +124,38 @@ class ConnectionQuotaTest {
     open.finishAndReleaseAll();
     assertThat(quota)
         .hasToString("0 of at most 6 connections, 0 of at most 4 unfinished handshakes");
+  }
+
+  @Test
+  void anAddressThatKeepsFailingWaitsAndIsThenTurnedAwayAlone() {
+    AtomicLong now = new AtomicLong();
+    ConnectionQuota paced = new ConnectionQuota(WireLimits.DEFAULT, now::get);
+    for (int i = 0; i < 356; i++) {
+      assertThat(paced.take(from("2001:db8::" + i)).waitMillis())
+          .isEqualTo(Math.max(0, i - 255) * 50L);
+      ConnectionQuota.Share honest = paced.take(from("2001:db8:1::1"));
+      assertThat(honest.waitMillis()).isZero();
+      honest.opened();
+    }
+    assertThat(paced.take(from("2001:db8::1"))).isNull();
+    now.set(6_000);
+    assertThat(paced.take(from("2001:db8::1")).waitMillis()).isZero();
+  }
+
+  @Test
+  void wrongSecretsAndConnectionsOfOneSiteHaveRates() {
+    ConnectionQuota.Share share =
+        new ConnectionQuota(WireLimits.DEFAULT, () -> 0).take(from("10.0.0.1"));
+    for (int i = 0; i < 100; i++) {
+      share.identified(new SiteName("north"));
+      share.triesSecret();
+      if (i < 90) {
+        share.enrolled();
+      }
+    }
+    assertThatThrownBy(share::triesSecret).hasMessageContaining("too many");
+    assertThatThrownBy(() -> share.identified(new SiteName("north")))
+        .hasMessageContaining("more often");
+    share.identified(new SiteName("south"));
   }
 }

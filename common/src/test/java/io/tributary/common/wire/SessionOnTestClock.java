@@ -55,7 +55,8 @@ abstract class SessionOnTestClock {
             "test 1",
             "10.0.0.1:4711",
             caller -> asked.thenApply(all -> admitted),
-            () -> {},
+            Registrar.NONE,
+            new ConnectionQuota(LIMITS, () -> 0).take(new EmbeddedChannel()),
             new StrangerLog(Clock.systemUTC()));
     session = new WireSession(LIMITS, greeting, decoder, budget, "10.0.0.1:4711");
     channel = new EmbeddedChannel();

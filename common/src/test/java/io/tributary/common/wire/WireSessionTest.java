@@ -291,4 +291,44 @@ class WireSessionTest extends SessionOnTestClock {
         .isCompletedWithValue("the peer refused: SHUTTING_DOWN: bye FAKE LOG LINE");
     assertThat(sent()).isEmpty();
   }
+
+  @Test
+  void aGuestHasTenSecondsWithItsHandshake() {
+    pass(4_000);
+    channel.pipeline().fireUserEventTriggered(new PeerGate.Guest());
+    pass(5_000);
+    assertThat(channel.isOpen()).isTrue();
+    pass(1_001);
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void aGuestHasSixteenKilobytes() {
+    channel.pipeline().fireUserEventTriggered(new PeerGate.Guest());
+    receive(ClientMessages.enrolment(new byte[16 << 10], new byte[16]));
+    assertThat(sentRefusal().getCode()).isEqualTo(RefusalCode.REFUSAL_CODE_LIMIT_EXCEEDED);
+  }
+
+  @Test
+  void aTrickleIsNoSignOfLife() {
+    open();
+    channel.writeInbound(allocator.buffer().writeInt(1_000).writeByte(1));
+    for (int i = 0; i < 20 && channel.isOpen(); i++) {
+      channel.writeInbound(allocator.buffer().writeByte(0));
+      pass(2_000);
+    }
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void aFloodOfMessagesIsReadSlowly() {
+    open();
+    for (int i = 0; i < 5_500; i++) {
+      receive(HEARTBEAT);
+    }
+    session.resumeReading();
+    assertThat(channel.config().isAutoRead()).isFalse();
+    pass(501);
+    assertThat(channel.config().isAutoRead()).isTrue();
+  }
 }

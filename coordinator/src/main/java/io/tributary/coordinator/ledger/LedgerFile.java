@@ -83,7 +83,7 @@ final class LedgerFile {
     Path index = beside("-shm"); // has to be there, and is not used
     boolean lacking = !Files.exists(index);
     if (lacking) {
-      Files.createFile(index, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+      DurableFiles.createOwnerOnly(index);
     }
     try {
       return openedOrClosed(connect(file, "?readonly_shm=1", true), this::inspect);
@@ -225,7 +225,7 @@ final class LedgerFile {
     }
     // SQLite gives the files beside it the mode of this one.
     DurableFiles.createOwnerOnlyDirectories(file.getParent());
-    Files.createFile(temporary, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+    DurableFiles.createOwnerOnly(temporary);
     try (Connection connection = connect(temporary, "", false)) {
       schema.upgrade(connection);
       Schema.set(connection, "journal_mode", "WAL");
@@ -324,7 +324,9 @@ final class LedgerFile {
   private void keepToOwner() throws IOException {
     for (Path each : List.of(file, beside("-wal"), beside("-shm"))) {
       PosixFileAttributeView view = Files.getFileAttributeView(each, PosixFileAttributeView.class);
-      if (Files.exists(each) && !view.readAttributes().permissions().equals(OWNER_ONLY)) {
+      if (view != null
+          && Files.exists(each)
+          && !view.readAttributes().permissions().equals(OWNER_ONLY)) {
         view.setPermissions(OWNER_ONLY);
       }
     }

@@ -1,0 +1,23 @@
+@echo off
+rem Starts one Tributary process on Windows. It needs Java 17 or later: in JAVA_HOME, or on the PATH.
+rem The limits and settings are those that the script "tributary" beside it explains.
+setlocal
+for %%d in ("%~dp0..") do set "dist=%%~fd"
+set "java=java"
+if defined JAVA_HOME set "java=%JAVA_HOME%\bin\java.exe"
+"%java%" -version >nul 2>&1
+if errorlevel 1 (
+  echo tributary: no Java was found: install Java 17 or later, or set JAVA_HOME 1>&2
+  exit /b 1
+)
+if not defined TRIBUTARY_MEMORY set "TRIBUTARY_MEMORY=2g"
+if not defined TRIBUTARY_THREADS set "TRIBUTARY_THREADS=1"
+set "OMP_NUM_THREADS=%TRIBUTARY_THREADS%"
+set "limits=-Xmx1536m -XX:MaxDirectMemorySize=128m"
+set "level=WARN"
+if "%~1"=="coordinator" set "limits=-Xmx96m -XX:MaxDirectMemorySize=224m"
+if "%~2"=="start" set "level=INFO"
+if "%~2"=="join" set "level=INFO"
+if defined TRIBUTARY_LOG_LEVEL set "level=%TRIBUTARY_LOG_LEVEL%"
+"%java%" -XX:+UseSerialGC %limits% -Djava.awt.headless=true -Dorg.bytedeco.javacpp.maxbytes=%TRIBUTARY_MEMORY% -Dorg.bytedeco.javacpp.maxphysicalbytes=0 "-Dtributary.dist=%dist%" -Dtributary.log.level=%level% %TRIBUTARY_JAVA_OPTS% -cp "%dist%\lib\*;%dist%\lib\engine\*" io.tributary.cli.Main %*
+exit /b %errorlevel%

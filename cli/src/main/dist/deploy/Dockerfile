@@ -1,0 +1,12 @@
+# In the unpacked archive for linux-x86_64:  docker build -f deploy/Dockerfile -t tributary:0.1.0 .
+# The project builds and publishes no image: this file has never been run.
+FROM debian:12-slim
+RUN useradd --uid 10001 --create-home --home-dir /var/lib/tributary tributary
+COPY . /opt/tributary
+ENV PATH=/opt/tributary/bin:$PATH LANG=C.UTF-8
+USER 10001
+WORKDIR /var/lib/tributary
+VOLUME /var/lib/tributary
+EXPOSE 7443
+ENTRYPOINT ["tributary"]
+CMD ["--help"]

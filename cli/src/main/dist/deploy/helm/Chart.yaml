@@ -1,0 +1,5 @@
+apiVersion: v2
+name: tributary
+description: A coordinator or a client of a Tributary federation
+version: 0.1.0
+appVersion: 0.1.0

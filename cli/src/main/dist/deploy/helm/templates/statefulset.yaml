@@ -1,0 +1,58 @@
+{{- $secret := required "secret is missing: values.yaml says what it holds" .Values.secret | quote }}
+{{- $coordinator := eq .Values.role "coordinator" }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: {{ .Release.Name | quote }}}
+spec:
+  replicas: 1 # a home belongs to one process
+  serviceName: {{ .Release.Name | quote }}
+  selector:
+    matchLabels: {app.kubernetes.io/instance: {{ .Release.Name | quote }}}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/instance: {{ .Release.Name | quote }}}
+    spec:
+      automountServiceAccountToken: false
+      securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
+      containers:
+        - name: tributary
+          image: {{ required "image is missing: build one from deploy/Dockerfile" .Values.image | quote }}
+          workingDir: /var/lib/tributary
+          resources: {{ toJson .Values.resources }}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          {{- if $coordinator }}
+          # Invitations and revocations are written beside the certificates, so these go to the volume.
+          command: [sh, -ec]
+          args:
+            - |
+              umask 077
+              [ -f pki/issuer.pem ] || mkdir -p pki/invitations pki/issued pki/revoked
+              cp -f /secret/*.pem pki/
+              exec tributary coordinator start --config /etc/tributary/coordinator.yaml
+          ports: [{containerPort: 7443}]
+          {{- else }}
+          {{- $join := list "client" "join" "/secret/invitation" "--dir" "site" "--data" (printf "/data/%s" .Values.data.path) }}
+          args: {{ concat $join .Values.joinOptions (ternary (list "--require-post-quantum") list .Values.requirePostQuantum) | toJson }}
+          env:
+            - name: HTTPS_PROXY
+              valueFrom: {secretKeyRef: {name: {{ $secret }}, key: proxy, optional: true}}
+          {{- end }}
+          volumeMounts:
+            - {name: state, mountPath: /var/lib/tributary}
+            - {name: tmp, mountPath: /tmp}
+            - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: input, mountPath: {{ ternary "/etc/tributary" "/data" $coordinator }}, readOnly: true}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        - {name: secret, secret: {secretName: {{ $secret }}, defaultMode: 288}} # 0440
+        - name: input
+          {{- if $coordinator }}
+          configMap: {name: {{ .Release.Name | quote }}}
+          {{- else }}
+          persistentVolumeClaim: {claimName: {{ required "data.claim is missing" .Values.data.claim | quote }}, readOnly: true}
+          {{- end }}
+  volumeClaimTemplates:
+    - metadata: {name: state}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ .Values.storage }}}}

@@ -1,0 +1,547 @@
+package io.tributary.cli;
+
+import static io.tributary.common.config.UserErrorException.failed;
+import static io.tributary.common.config.UserErrorException.refused;
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.certs.Invitation;
+import io.tributary.certs.SigningRequest;
+import io.tributary.cli.job.NextSteps;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.DataReport;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.TableReport;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.TextEncoding;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.HomeLock;
+import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.tls.Certificates;
+import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.tls.PemFiles;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsContexts;
+import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.Route;
+import io.tributary.training.TrainingEngine;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.stream.Collectors;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * {@code tributary client join}: from an invitation to a site at work. Whatever stops it, the same
+ * command goes on.
+ */
+@Command(
+    name = "join",
+    description = {
+      "Join a federation with the line of `certs invite`, or the file of `certs sign`.",
+      "Checks data and disk, makes this site's key, gets its certificate, writes client.yaml,"
+          + " checks link and clock, and starts. The key never leaves. The same command may be run"
+          + " again."
+    },
+    footer = {
+      "",
+      "Example:",
+      "  tributary client join tributary://north@fed.example.org:7443/... --data a.csv"
+    })
+final class JoinCommand extends Verb {
+  /** Begins the file of {@code certs sign}, before the address. */
+  static final String COORDINATOR = "coordinator: ";
+
+  private static final long LEAST_FREE_BYTES = 64L << 20;
+
+  /** A home holds the model of a round, that of the next, and an update. */
+  private static final int MODELS_ON_DISK = 3;
+
+  private static final long SYSTEMCTL_SECONDS = 30;
+
+  @Parameters(
+      paramLabel = "LINE|FILE",
+      description = "The invitation, a file that holds it, or the file of `certs sign`.")
+  private String given;
+
+  @Option(names = "--data", paramLabel = "DIR|FILE", description = "This site's table or texts.")
+  private Path data;
+
+  @Option(names = "--dir", description = "Where key, client.yaml and state go. Default: site-NAME.")
+  private Path directory;
+
+  @Option(
+      names = "--proxy",
+      description = "http://[USER:PASSWORD@]HOST:PORT, or none. Default: HTTPS_PROXY.")
+  private String proxy;
+
+  @Option(
+      names = "--text",
+      paramLabel = "COLUMN",
+      description = "For texts in a CSV or JSON Lines file: their column.")
+  private List<String> text;
+
+  @Option(
+      names = "--label",
+      paramLabel = "COLUMN",
+      description = "With --text: the column of their labels.")
+  private String label;
+
+  @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
+  private Boolean decimalComma;
+
+  @Option(
+      names = "--encoding",
+      description = "Of the data: ${COMPLETION-CANDIDATES}. Default: utf-8.")
+  private TextEncoding encoding;
+
+  @Option(
+      names = "--require-post-quantum",
+      description = "Speak with the key exchange X25519MLKEM768 only.")
+  private boolean postQuantum;
+
+  @ArgGroup private Then then = new Then();
+
+  /** At most one. */
+  static final class Then {
+    @Option(
+        names = "--no-start",
+        description = "End when all is ready, so that client.yaml can be read and changed first.")
+    private boolean noStart;
+
+    @Option(
+        names = "--service",
+        description = "Install a systemd unit for this user, and start that.")
+    private boolean service;
+
+    @Option(names = "--until-done", description = "End with the first job.")
+    private boolean untilDone;
+  }
+
+  @Override
+  public Integer call() {
+    if (given.startsWith(Invitation.SCHEME)) {
+      return join(Invitation.parse(given));
+    }
+    String content =
+        new File(given).isFile()
+            ? new String(PemFiles.read(Path.of(given)), StandardCharsets.ISO_8859_1)
+            : given;
+    if (!content.startsWith(COORDINATOR)) {
+      if (!content.contains(Invitation.SCHEME)) {
+        throw usage(
+            "this is neither a line that begins with "
+                + Invitation.SCHEME
+                + ", nor a file with one, nor a file of `certs sign`");
+      }
+      return join(Invitation.parse(content));
+    }
+    List<X509Certificate> all = PemFiles.certificates(Path.of(given));
+    if (all.size() < 3) {
+      throw failed(given + " is cut: it must hold the certificates of site, issuer and root");
+    }
+    X509Certificate root = all.get(all.size() - 1);
+    SiteName site = PeerIdentity.Site.of(all.get(0)).name();
+    String address = content.lines().findFirst().orElseThrow().substring(COORDINATOR.length());
+    return join(
+        site,
+        address,
+        Certificates.fingerprint(root),
+        config -> {
+          if (!Files.exists(Path.of(config.tls().key()))) {
+            throw failed(
+                directory + " holds no key: name the directory of `certs request` by --dir");
+          }
+          if (held(config)
+              .filter(own -> Certificates.end(own).isAfter(Certificates.end(all.get(0))))
+              .isEmpty()) {
+            keep(site, root, all.subList(0, all.size() - 1));
+          }
+        });
+  }
+
+  private int join(Invitation invitation) {
+    return join(
+        invitation.site(),
+        invitation.address(),
+        invitation.root(),
+        config -> {
+          if (held(config).isEmpty()
+              || Link.of(config.coordinator().route(), config.tls()).isRevoked()) {
+            enrol(invitation, config);
+          }
+        });
+  }
+
+  private int join(SiteName site, String address, String root, Consumer<SiteConfig> certify) {
+    directory = directory == null ? directoryOf(site) : directory;
+    Path file = directory.resolve("client.yaml");
+    try {
+      requireOwn(site, root);
+      boolean first = !Files.exists(file);
+      SiteConfig config =
+          first
+              ? configuration(Route.to(address).through(proxy, System.getenv()))
+              : unchanged(file);
+      checkData(config); // before the secret is spent
+      checkDisk(config);
+      HomeLock lock = HomeLock.acquire(config.homePath());
+      try (lock) {
+        certify.accept(config);
+        Link link = Link.of(config.coordinator().route(), config.tls());
+        if (!first && link.tls() == null) {
+          say("link", "not now: " + link.failure().getMessage());
+        } else {
+          say(
+              "link",
+              "%s, %s, %s"
+                  .formatted(
+                      config.coordinator().route(),
+                      link.answered().tls().protocol(),
+                      link.tls().group()));
+          say("clock", link.clock());
+        }
+        if (first) {
+          write(file, config);
+        }
+      }
+      X509Certificate own = config.tls().load(Clock.systemUTC()).chain().get(0);
+      say("root", root);
+      say("key", Certificates.fingerprint(own.getPublicKey()));
+      say(
+          "certificate",
+          "of site %s, until %s; the client renews it".formatted(site, Certificates.end(own)));
+      explain(config, file);
+      if (then.service) {
+        install(site, file);
+      }
+    } catch (IOException e) {
+      throw failed(
+          "a file cannot be written (%s): mend that, and run the same command again".formatted(e),
+          e);
+    }
+    return then.service || then.noStart
+        ? 0
+        : ClientCommand.Start.serve(List.of(file), then.untilDone, out());
+  }
+
+  static Path directoryOf(SiteName site) {
+    return Path.of("site-" + site);
+  }
+
+  private void requireOwn(SiteName site, String root) {
+    Path ca = directory.resolve(CertificateFiles.ROOT);
+    Path request = directory.resolve(SigningRequest.FILE);
+    if ((Files.exists(ca) && !Certificates.fingerprint(TlsMaterial.loadRoot(ca)).equals(root))
+        || (Files.exists(request) && !SigningRequest.read(request).site().equals(site))) {
+      throw refused(
+          directory
+              + " belongs to another site or federation: choose another --dir. Nothing was"
+              + " changed");
+    }
+  }
+
+  private SiteConfig configuration(Route route) {
+    if (data == null) {
+      throw usage("--data is missing: name this site's table, or a directory of its texts");
+    }
+    return Usage.checked(
+        () ->
+            new SiteConfig(
+                new SiteConfig.Coordinator(
+                    route.host(), route.port(), proxy == null ? route.proxy() : proxy),
+                Kinds.with(SiteConfig.Tls.in(directory), "require-post-quantum", postQuantum),
+                directory.resolve("home").toString(),
+                new DataSource(
+                    absolute(data),
+                    null,
+                    text,
+                    label,
+                    null,
+                    null,
+                    null,
+                    encoding,
+                    null,
+                    decimalComma),
+                null,
+                null,
+                null,
+                null,
+                null));
+  }
+
+  /** The file of an earlier join stays as its owner has left it. */
+  private SiteConfig unchanged(Path file) {
+    SiteConfig config = SiteConfig.read(file);
+    DataSource kept = config.data() == null ? DataSource.of("none") : config.data();
+    if (differs(data == null ? null : absolute(data), kept.path())
+        || differs(text, kept.text())
+        || differs(label, kept.label())
+        || differs(encoding, kept.encoding())
+        || differs(decimalComma, kept.decimalComma())
+        || differs(proxy, config.coordinator().proxy())
+        || (postQuantum && !config.tls().requirePostQuantum())) {
+      throw refused(
+          file
+              + " says something else than the options: change the file, or leave the options out."
+              + " Nothing was changed");
+    }
+    return config;
+  }
+
+  private static boolean differs(Object stated, Object kept) {
+    return stated != null && !stated.equals(kept);
+  }
+
+  private void checkData(SiteConfig config) throws IOException {
+    if (config.data() == null) {
+      return;
+    }
+    Path path = Path.of(config.data().path());
+    if (!Files.exists(path)) {
+      throw failed(path + " is missing: name this site's table, or a directory of its texts");
+    }
+    if (existing(directory).toRealPath().startsWith(path.toRealPath())) {
+      throw refused(
+          "%s lies within the data, %s: the key would be trained on. Choose another --dir"
+              .formatted(directory, path));
+    }
+    LiveLine.show("reads " + path.getFileName());
+    if (config.data().holdsTable()) {
+      TableReport table = TableReport.of(config, null);
+      say(
+          "data",
+          "%d rows in %s; columns: %s"
+              .formatted(
+                  table.rows(),
+                  path,
+                  OneLine.of(
+                      table.columns().stream()
+                          .map(TableReport.Column::name)
+                          .collect(Collectors.joining(", ")))));
+      return;
+    }
+    TrainingEngine.missingLibrary()
+        .ifPresent(
+            why -> {
+              throw failed(why);
+            });
+    DataReport texts = DataReport.of(config, null);
+    if (texts.worst() == DataProblem.Severity.UNREADABLE) {
+      out().println(texts.text());
+      throw failed("the data cannot be used as it is: mend it, and run the same command again");
+    }
+    say("data", "%d texts of %d bytes in %s".formatted(texts.texts(), texts.bytes(), path));
+  }
+
+  private void checkDisk(SiteConfig config) throws IOException {
+    long free = Files.getFileStore(existing(config.homePath())).getUsableSpace();
+    if (free < LEAST_FREE_BYTES) {
+      throw failed(
+          "%s has %d MiB free but needs %d at least: make room, or choose another --dir"
+              .formatted(directory, free >> 20, LEAST_FREE_BYTES >> 20));
+    }
+    say(
+        "disk",
+        "%d MiB free%s"
+            .formatted(
+                free >> 20,
+                free / MODELS_ON_DISK < config.policy().maxModelBytes()
+                    ? ": enough for models of up to "
+                        + ((free / MODELS_ON_DISK) >> 20)
+                        + " MiB only"
+                    : ""));
+  }
+
+  /** The certificate of an earlier join, if it is whole and in date. */
+  private static Optional<X509Certificate> held(SiteConfig config) {
+    try {
+      return Optional.of(config.tls().load(Clock.systemUTC()).chain().get(0));
+    } catch (UserErrorException e) {
+      return Optional.empty();
+    }
+  }
+
+  private void enrol(Invitation invitation, SiteConfig config) {
+    if (Instant.now().isAfter(invitation.expiry())) {
+      throw refused(
+          "the invitation expired at %s, and it is %s here: check the clock, or ask for a new one"
+              .formatted(invitation.expiry(), Instant.now().truncatedTo(ChronoUnit.SECONDS)));
+    }
+    Function<SigningRequest, Link> ask =
+        request ->
+            Link.ask(
+                config.coordinator().route(),
+                TlsContexts.forGuest(
+                    invitation.root()::equals,
+                    TlsProvider.preferred(),
+                    config.tls().requirePostQuantum()),
+                ClientMessages.enrolment(request.der(), invitation.secretBytes()));
+    Link link = ask.apply(SigningRequest.in(directory, invitation.site()));
+    if (link.isRevoked()) {
+      link = ask.apply(SigningRequest.withNewKey(directory, invitation.site()));
+    }
+    if (link.tls() != null && link.failure() != null && link.failure().refusal().isEmpty()) {
+      throw refused(
+          "the coordinator closed the connection, as it does when no invitation is open. If a"
+              + " second try ends so too, this one is used, withdrawn or expired: ask the operator",
+          link.failure());
+    }
+    keep(
+        invitation.site(),
+        link.answered().tls().root(),
+        Certificates.chain(link.answer().getChainList()));
+  }
+
+  private void keep(SiteName site, X509Certificate root, List<X509Certificate> chain) {
+    TlsMaterial checked =
+        TlsMaterial.issued(
+            site,
+            root,
+            chain,
+            PemFiles.privateKey(directory.resolve(CertificateFiles.SITE_KEY), "EC"),
+            Clock.systemUTC());
+    try {
+      DurableFiles.write(
+          directory.resolve(CertificateFiles.ROOT), PemFiles.pem(List.of(checked.root())));
+      DurableFiles.write(directory.resolve(CertificateFiles.SITE), PemFiles.pem(checked.chain()));
+    } catch (IOException e) {
+      throw failed(
+          "the certificate cannot be written (%s): mend that, and run the same command again"
+              .formatted(e),
+          e);
+    }
+  }
+
+  /**
+   * For its owner alone, because of the proxy's password; with relative paths, so that the
+   * directory can move.
+   */
+  private void write(Path file, SiteConfig config) throws IOException {
+    Map<String, Object> keys = new LinkedHashMap<>();
+    keys.put("coordinator", config.coordinator());
+    keys.put(
+        "tls",
+        new SiteConfig.Tls(
+            CertificateFiles.SITE, CertificateFiles.SITE_KEY, CertificateFiles.ROOT, postQuantum));
+    keys.put("home", "home");
+    keys.put("data", config.data());
+    keys.put("policy", config.policy());
+    DurableFiles.writeOwnerOnly(file, ConfigReader.toYaml(keys).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private void explain(SiteConfig config, Path file) {
+    List<String> columns = config.policy().columns();
+    out()
+        .printf(
+            """
+
+            A job may take from here:
+              how training on %s changes a model of up to %d MiB
+              the number of examples; counts and sums of how well a model does on them
+              which of the job's columns are missing here, or have other values or units
+            Never leaves: the rows and texts, the names of files, this site's key.
+            An update can still betray something of its data. To narrow this, change policy in %s.
+            For one job, exactly:  %s client explain --config %3$s --job JOB.yaml
+            To start this site:    %4$s client start --config %3$s
+
+            """,
+            columns == null ? "any part of this data" : "the columns " + columns,
+            config.policy().maxModelBytes() >> 20,
+            NextSteps.word(file.toString()),
+            NextSteps.command());
+  }
+
+  /**
+   * Writes the distribution's unit with this site's paths: the system's for root, else the user's
+   * own.
+   */
+  private void install(SiteName site, Path file) throws IOException {
+    boolean system = System.getProperty("user.name").equals("root");
+    Path units =
+        system
+            ? Path.of("/etc/systemd/system")
+            : Path.of(
+                System.getenv()
+                    .getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config"),
+                "systemd/user");
+    Path unit = Files.createDirectories(units).resolve("tributary-" + site + ".service");
+    DurableFiles.write(
+        unit, unit(Distribution.path(), file, system).getBytes(StandardCharsets.UTF_8));
+    String scope = system ? "--system" : "--user";
+    List<String> command =
+        List.of("systemctl", scope, "enable", "--now", unit.getFileName().toString());
+    try {
+      Process process = new ProcessBuilder(command).inheritIO().start();
+      if (process
+              .onExit()
+              .completeOnTimeout(process, SYSTEMCTL_SECONDS, TimeUnit.SECONDS)
+              .join()
+              .isAlive()
+          || process.exitValue() != 0) {
+        process.destroy();
+        throw new IOException("systemctl did not succeed");
+      }
+    } catch (IOException e) {
+      throw failed(
+          "the site has joined and %s is written, but it is not started (%s). Where systemd runs: %s"
+              .formatted(unit, e.getMessage(), String.join(" ", command)),
+          e);
+    }
+    out().printf("%s is started. Its log: journalctl %s -u %s%n", unit, scope, unit.getFileName());
+    if (!system) {
+      out().println("To keep it running when you log out: loginctl enable-linger");
+    }
+  }
+
+  static String unit(Path distribution, Path file, boolean system) throws IOException {
+    UnaryOperator<String> quoted =
+        word -> '"' + word.replace("\\", "\\\\").replace("\"", "\\\"").replace("%", "%%") + '"';
+    String start =
+        "ExecStart="
+            + quoted.apply(absolute(distribution.resolve("bin/tributary")))
+            + " client start --config "
+            + quoted.apply(absolute(file).replace("$", "$$"));
+    return Files.readString(distribution.resolve("deploy/tributary-client.service"))
+        .replaceAll("(?m)^(#|User=|StateDirectory=|Protect|Private).*\n", "")
+        .replaceFirst("(?m)^ExecStart=.*", Matcher.quoteReplacement(start))
+        .replace("multi-user.target", system ? "multi-user.target" : "default.target");
+  }
+
+  private void say(String what, String found) {
+    out().printf("%-12s %s%n", what, found);
+  }
+
+  private static String absolute(Path path) {
+    return path.toAbsolutePath().normalize().toString();
+  }
+
+  /** The path, or the nearest directory above it that is there. */
+  private static Path existing(Path path) {
+    return Files.exists(path) ? path : existing(path.toAbsolutePath().getParent());
+  }
+}
