@@ -2,7 +2,10 @@
 # The project builds and publishes no image: this file has never been run.
 FROM debian:12-slim
 RUN useradd --uid 10001 --create-home --home-dir /var/lib/tributary tributary
-COPY . /opt/tributary
+# By name: keys that lie in this directory must not get into an image.
+COPY bin /opt/tributary/bin
+COPY lib /opt/tributary/lib
+COPY runtime /opt/tributary/runtime
 ENV PATH=/opt/tributary/bin:$PATH LANG=C.UTF-8
 USER 10001
 WORKDIR /var/lib/tributary

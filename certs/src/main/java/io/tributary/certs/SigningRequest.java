@@ -4,7 +4,6 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 
 import io.tributary.common.config.Checks;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.CertificateFiles;
@@ -80,8 +79,8 @@ public final class SigningRequest {
         | PKCSException
         | RuntimeException e) {
       throw refused(
-          "the request is no PKCS#10 with a P-256 key and a site's name as CN (%s): `tributary certs request` makes one"
-              .formatted(OneLine.of(String.valueOf(e.getMessage()), 60)),
+          "the request is no PKCS#10 with a P-256 key, a good signature and a site's name as CN:"
+              + " `tributary certs request` makes one",
           e);
     }
   }

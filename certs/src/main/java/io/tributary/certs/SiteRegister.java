@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -56,10 +57,10 @@ import java.util.stream.Stream;
  * invitations/NAME.open   hash of the secret, expiry, life of the certificate; then the key that used it
  * issued/NAME.pem         a site's certificates that have not expired, the newest last
  * revoked/HASH.key        a key that is refused for good
- * revoked/NAME.site       a site whose keys are refused unless they stand in issued/
+ * revoked/NAME.site       a site that is refused although issued/ does not know it
  * </pre>
  *
- * <p>A site has one key: a certificate for another one revokes the earlier key. Files in {@code
+ * <p>A site has one key: that of its newest certificate. Every other is refused. Files in {@code
  * revoked} are empty, so that no damage to a content lets a key in again. Writers take turns by a
  * lock on {@code lock}; readers need none.
  */
@@ -89,7 +90,7 @@ public final class SiteRegister {
   /**
    * A site as {@code certs list} shows it.
    *
-   * @param state invited, valid, expired or revoked
+   * @param state invited, valid, expired, revoked; or damaged, without the rest
    * @param certificate its newest; null for an invitation
    * @param until when the invitation or the certificate expires
    */
@@ -289,11 +290,7 @@ public final class SiteRegister {
     PublicKey key = site.certificate().getPublicKey();
     return writing(
         () -> {
-          // A renewal never replaces a key: the operator decides which one is the site's.
-          if (isRevoked(site)
-              || newest(site.name())
-                  .filter(known -> !known.getPublicKey().equals(key))
-                  .isPresent()) {
+          if (isRevoked(site)) {
             throw refused(
                 "this key is not that of site "
                     + site.name()
@@ -372,23 +369,33 @@ public final class SiteRegister {
     }
   }
 
+  /** For lists of all sites, which one damaged file must not stop. */
+  private List<X509Certificate> readable(SiteName site) {
+    try {
+      return certificates(site);
+    } catch (UserErrorException e) {
+      return List.of();
+    }
+  }
+
   private Optional<X509Certificate> newest(SiteName site) {
     return certificates(site).stream().reduce((earlier, later) -> later);
   }
 
-  /** Whether a site has a key that is not revoked. */
-  public boolean isCertified(SiteName site) {
-    return newest(site).filter(own -> !isRevoked(own.getPublicKey())).isPresent();
+  /** A site's key, unless it is revoked. */
+  public Optional<PublicKey> keyOf(SiteName site) {
+    return newest(site).map(X509Certificate::getPublicKey).filter(key -> !isRevoked(key));
   }
 
   /** Every site that has a certificate, then every open invitation. */
   public List<Entry> list() {
     List<Entry> entries = new ArrayList<>();
     for (SiteName site : sites(issued, ".pem")) {
-      newest(site)
-          .ifPresent(
-              own ->
-                  entries.add(
+      Optional<X509Certificate> newest = readable(site).stream().reduce((earlier, later) -> later);
+      entries.add(
+          newest
+              .map(
+                  own ->
                       new Entry(
                           site,
                           isRevoked(own.getPublicKey())
@@ -397,7 +404,8 @@ public final class SiteRegister {
                                   ? "expired"
                                   : "valid",
                           own,
-                          Certificates.end(own))));
+                          Certificates.end(own)))
+              .orElse(new Entry(site, "damaged", null, null)));
     }
     for (SiteName site : sites(invitations, ".open")) {
       invitation(site)
@@ -445,9 +453,18 @@ public final class SiteRegister {
    */
   public boolean isRevoked(PeerIdentity.Site site) {
     PublicKey key = site.certificate().getPublicKey();
-    return isRevoked(key)
-        || (isMarked(markOf(site.name()))
-            && newest(site.name()).filter(own -> own.getPublicKey().equals(key)).isEmpty());
+    if (isRevoked(key)) {
+      return true;
+    }
+    Path file = issuedFile(site.name());
+    if (Files.notExists(file)) {
+      return isMarked(markOf(site.name()));
+    }
+    byte[] all = PemFiles.read(file);
+    byte[] own =
+        PemFiles.pem(List.of(site.certificate())); // mostly the newest: then nothing is parsed
+    return !Arrays.equals(all, Math.max(0, all.length - own.length), all.length, own, 0, own.length)
+        && newest(site.name()).filter(known -> known.getPublicKey().equals(key)).isEmpty();
   }
 
   /** Whether a key is revoked. */
@@ -507,7 +524,7 @@ public final class SiteRegister {
   private Path publish() throws IOException {
     Map<BigInteger, Instant> serials = new TreeMap<>();
     for (SiteName site : sites(issued, ".pem")) {
-      for (X509Certificate each : certificates(site)) {
+      for (X509Certificate each : readable(site)) {
         if (isRevoked(each.getPublicKey())) {
           serials.put(
               each.getSerialNumber(),

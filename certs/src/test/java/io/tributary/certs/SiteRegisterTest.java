@@ -118,4 +118,19 @@ class SiteRegisterTest {
     }
     assertThat(refusals).isGreaterThanOrEqualTo(der.length - 1);
   }
+
+  @Test
+  void aKeyThatABackupLacksIsRefusedAndADamagedFileHarmsNoOtherSite() throws IOException {
+    PeerIdentity.Site forgotten = signed("a");
+    Files.delete(pki.resolve("issued/north.pem"));
+    X509Certificate newest = signed("b").certificate();
+    assertThat(onDay(0).isRevoked(forgotten)).isTrue();
+    Files.writeString(pki.resolve("issued/east.pem"), "damage");
+    onDay(0).revoke(NORTH, false);
+    assertThat(onDay(0).publishRevocations()).exists();
+    assertThat(onDay(0).list())
+        .extracting(SiteRegister.Entry::state)
+        .containsExactly("damaged", "revoked");
+    assertThat(onDay(0).isRevoked(newest.getPublicKey())).isTrue();
+  }
 }

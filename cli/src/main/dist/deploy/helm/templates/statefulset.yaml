@@ -11,7 +11,9 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/instance: {{ .Release.Name | quote }}}
+      annotations: {values: {{ toJson .Values | sha256sum | quote }}} # a change restarts the pod
     spec:
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       automountServiceAccountToken: false
       securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
       containers:
@@ -31,8 +33,11 @@ spec:
               exec tributary coordinator start --config /etc/tributary/coordinator.yaml
           ports: [{containerPort: 7443}]
           {{- else }}
-          {{- $join := list "client" "join" "/secret/invitation" "--dir" "site" "--data" (printf "/data/%s" .Values.data.path) }}
-          args: {{ concat $join .Values.joinOptions (ternary (list "--require-post-quantum") list .Values.requirePostQuantum) | toJson }}
+          command: [sh, -ec]
+          args:
+            - |
+              install -D -m 600 /etc/tributary/client.yaml site/client.yaml
+              exec tributary client join /secret/invitation --dir site
           env:
             - name: HTTPS_PROXY
               valueFrom: {secretKeyRef: {name: {{ $secret }}, key: proxy, optional: true}}
@@ -41,18 +46,23 @@ spec:
             - {name: state, mountPath: /var/lib/tributary}
             - {name: tmp, mountPath: /tmp}
             - {name: secret, mountPath: /secret, readOnly: true}
-            - {name: input, mountPath: {{ ternary "/etc/tributary" "/data" $coordinator }}, readOnly: true}
+            - {name: config, mountPath: /etc/tributary, readOnly: true}
+            {{- if not $coordinator }}
+            - {name: data, mountPath: /data, readOnly: true}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: secret, secret: {secretName: {{ $secret }}, defaultMode: 288}} # 0440
-        - name: input
-          {{- if $coordinator }}
-          configMap: {name: {{ .Release.Name | quote }}}
-          {{- else }}
-          persistentVolumeClaim: {claimName: {{ required "data.claim is missing" .Values.data.claim | quote }}, readOnly: true}
-          {{- end }}
+        - {name: config, configMap: {name: {{ .Release.Name | quote }}}}
+        {{- if not $coordinator }}
+        - name: data
+          persistentVolumeClaim: {claimName: {{ required "dataClaim is missing" .Values.dataClaim | quote }}, readOnly: true}
+        {{- end }}
   volumeClaimTemplates:
     - metadata: {name: state}
       spec:
         accessModes: [ReadWriteOnce]
+        {{- with .Values.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
         resources: {requests: {storage: {{ .Values.storage }}}}

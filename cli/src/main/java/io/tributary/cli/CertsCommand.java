@@ -12,17 +12,20 @@ import io.tributary.certs.Validity;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.HomeLock;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Route;
+import io.tributary.coordinator.CoordinatorConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.time.Duration;
@@ -63,6 +66,7 @@ final class CertsCommand extends Noun {
 
     /** With the usual lives, and the root's key in the directory, where these are null. */
     final CertificateAuthority authority(Integer days, Path rootKey) {
+      HomeLock.requireOwner(directory);
       return new CertificateAuthority(
           directory,
           rootKey == null ? directory.resolve(CertificateFiles.ROOT_KEY) : rootKey,
@@ -84,8 +88,8 @@ final class CertsCommand extends Noun {
       return new SiteRegister(directory, Clock.systemUTC());
     }
 
-    final void warnOfSecondKey(SiteName site) {
-      if (register().isCertified(site)) {
+    final void warnOfSecondKey(SiteName site, PublicKey next) {
+      if (register().keyOf(site).filter(key -> !key.equals(next)).isPresent()) {
         err()
             .printf(
                 "Site %s has a certificate already. One for another key revokes the key that it has"
@@ -258,7 +262,7 @@ final class CertsCommand extends Noun {
             "--host goes with --coordinator: a site's certificate has its name only");
       }
       SiteName name = Usage.checked(() -> new SiteName(owner.site));
-      warnOfSecondKey(name);
+      warnOfSecondKey(name, null);
       report(
           out == null ? authority.issueSite(name, force) : authority.issueSite(name, out, force));
       return 0;
@@ -289,8 +293,8 @@ final class CertsCommand extends Noun {
         names = "--address",
         paramLabel = "HOST:PORT",
         description =
-            "Where the site reaches the coordinator. Default: the first name in its certificate,"
-                + " port 7443.")
+            "Where the site reaches the coordinator. Default: the first name in its certificate;"
+                + " the port of a coordinator.yaml beside --dir, or 7443.")
     private String address;
 
     @Option(
@@ -311,6 +315,10 @@ final class CertsCommand extends Noun {
                               usage(
                                   "--address is missing: the coordinator's certificate has"
                                       + " wildcards only")));
+      Path config = directory.toAbsolutePath().resolveSibling("coordinator.yaml");
+      if (address == null && Files.exists(config)) {
+        route = Route.to(route.host() + ":" + CoordinatorConfig.read(config).listen().port());
+      }
       if (!hosts.cover(route.host())) {
         throw usage(
             "the coordinator's certificate is for %s, not for %s: add that by `tributary certs issue --coordinator --host %2$s`"
@@ -323,6 +331,7 @@ final class CertsCommand extends Noun {
                     + " is reached from this machine only; `certs issue --coordinator --host NAME`"
                     + " adds a name for others.");
       }
+      err().println("The site will dial " + route + "; --address names another.");
       return route.address();
     }
   }
@@ -346,7 +355,7 @@ final class CertsCommand extends Noun {
                 Checks.range("--hours", hours, 1, SiteRegister.LONGEST_INVITATION.toHours());
                 return Duration.ofHours(hours);
               });
-      warnOfSecondKey(new SiteName(site));
+      warnOfSecondKey(new SiteName(site), null);
       out()
           .println(
               register().invite(new SiteName(site), address(), open, validity(days).site()).line());
@@ -419,7 +428,7 @@ final class CertsCommand extends Noun {
       }
       String first = JoinCommand.COORDINATOR + address() + "\n";
       X509Certificate root = TlsMaterial.loadRoot(directory.resolve(CertificateFiles.ROOT));
-      warnOfSecondKey(request.site());
+      warnOfSecondKey(request.site(), request.key());
       try {
         DurableFiles.write(
             target,
@@ -472,7 +481,9 @@ final class CertsCommand extends Noun {
       out()
           .println(
               register.canIssue()
-                  ? "The revocation list is " + register.publishRevocations()
+                  ? "The revocation list is "
+                      + register.publishRevocations()
+                      + (force ? "; it lacks certificates that this directory does not know" : "")
                   : "No revocation list was written: that needs " + CertificateFiles.ISSUER_KEY);
       return 0;
     }
@@ -513,7 +524,7 @@ final class CertsCommand extends Noun {
             new Row(
                 site.site().value(),
                 site.state(),
-                site.until().toString(),
+                Objects.toString(site.until(), "-"),
                 own.map(each -> Certificates.fingerprint(each.getPublicKey())).orElse(""),
                 own.filter(each -> !site.state().equals("revoked"))
                     .flatMap(each -> Certificates.warning(each, now))

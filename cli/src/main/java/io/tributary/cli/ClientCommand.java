@@ -35,6 +35,7 @@ import picocli.CommandLine.Option;
       ClientCommand.Start.class,
       ClientCommand.Explain.class,
       ClientCommand.Data.class,
+      PrivacyCommand.Budget.class,
       ReceiptsCommand.class
     })
 final class ClientCommand extends Noun {
@@ -73,7 +74,9 @@ final class ClientCommand extends Noun {
 
     @Option(
         names = "--until-done",
-        description = "End with the job: exit 0 when it completed, 1 when it failed.")
+        description =
+            "End with the job: exit 0 when it completed, 1 when it failed, 3 when it is beyond the"
+                + " privacy budget.")
     private boolean untilDone;
 
     @Option(names = "--print-config", description = "Print the effective configuration and end.")
@@ -118,12 +121,15 @@ final class ClientCommand extends Noun {
       lastLines.forEach(out::println);
       List<String> failures =
           endings.stream()
-              .filter(ending -> ending.kind() == AgentEnding.Kind.FAILED)
+              .filter(ending -> ending.kind().exitCode() != 0)
               .map(AgentEnding::message)
               .toList();
       if (!failures.isEmpty()) {
         throw new UserErrorException(
-            UserErrorException.Kind.FAILED, String.join("; ", new LinkedHashSet<>(failures)));
+            endings.stream().anyMatch(ending -> ending.kind() == AgentEnding.Kind.FAILED)
+                ? UserErrorException.Kind.FAILED
+                : UserErrorException.Kind.REFUSED,
+            String.join("; ", new LinkedHashSet<>(failures)));
       }
       return 0;
     }
@@ -141,7 +147,8 @@ final class ClientCommand extends Noun {
     @Override
     public Integer call() {
       UpdateExplanation explanation = UpdateExplanation.of(site(), JobSpec.read(job));
-      return output.printCanonical(explanation, out -> out.print(explanation.text()));
+      output.printCanonical(explanation, out -> out.print(explanation.text()));
+      return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
     }
   }
 

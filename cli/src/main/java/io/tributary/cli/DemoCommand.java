@@ -6,7 +6,6 @@ import io.tributary.cli.demo.ShakespeareDemo;
 import io.tributary.cli.demo.ShakespeareOptions;
 import io.tributary.cli.demo.SpamDemo;
 import io.tributary.cli.demo.SpamOptions;
-import io.tributary.cli.demo.SpamResult;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,6 +17,10 @@ import picocli.CommandLine.Option;
     description = "See a federation learn on this machine.",
     subcommands = {DemoCommand.Hearts.class, DemoCommand.Shakespeare.class, DemoCommand.Spam.class})
 final class DemoCommand extends Noun {
+  private static final String EPSILON =
+      "Show instead what private records cost: simulations with this epsilon, with 1, 3 and 8, and"
+          + " without noise.";
+
   /** {@code demo hearts}. */
   @Command(
       name = "hearts",
@@ -34,9 +37,13 @@ final class DemoCommand extends Noun {
     @Mixin private HeartsDemo.Options options;
     @Mixin private Output output;
 
+    @Option(names = "--epsilon", description = EPSILON)
+    private Double epsilon;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
-      return output.print(new HeartsDemo(options, Distribution.path(), out()).run(), text -> {});
+      HeartsDemo demo = new HeartsDemo(options, Distribution.path(), out());
+      return output.print(epsilon == null ? demo.run() : demo.price(epsilon), text -> {});
     }
   }
 
@@ -89,6 +96,9 @@ final class DemoCommand extends Noun {
   static final class Spam extends Verb {
     @Mixin private SpamOptions options;
 
+    @Option(names = "--epsilon", description = EPSILON)
+    private Double epsilon;
+
     @Option(
         names = "--output",
         description = "text, or json: one JSON object as the last line. Default: ${DEFAULT-VALUE}.")
@@ -96,8 +106,8 @@ final class DemoCommand extends Noun {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      SpamResult result =
-          new SpamDemo(Usage.checked(options::checked), Distribution.path(), out()).run();
+      SpamDemo demo = new SpamDemo(Usage.checked(options::checked), Distribution.path(), out());
+      Object result = epsilon == null ? demo.run() : demo.price(epsilon);
       return print(output, result, text -> {}); // people have read it on the way
     }
   }

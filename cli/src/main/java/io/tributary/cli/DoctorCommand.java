@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.SiteConfig;
@@ -14,6 +15,7 @@ import io.tributary.training.DeviceReport;
 import io.tributary.training.GpuCard;
 import io.tributary.training.TrainingEngine;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
@@ -158,6 +160,13 @@ final class DoctorCommand extends Verb {
               .formatted(
                   Certificates.owner(own), Certificates.end(own), Certificates.renewal(own)));
       Certificates.warning(own, Instant.now()).ifPresent(warnings::add);
+      if (site.data() != null && !Files.isReadable(Path.of(site.data().path()))) {
+        throw failed(
+            "data path "
+                + site.data().path()
+                + " is missing or cannot be read: mend it in "
+                + config);
+      }
       link = Link.of(route, site.tls());
     }
     if (link.tls() == null) {

@@ -10,6 +10,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.job.BestRound;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -48,6 +49,12 @@ final class JobCommand extends Noun {
     /** The coordinator, or the home that it has left. */
     final JobReader jobs() {
       return JobReader.of(home());
+    }
+
+    final void sayIfPrivate(PrintWriter out, String job) {
+      if (jobs().spec(job).protectsRecords()) {
+        out.printf("%n%s%n", BestRound.PRIVATE);
+      }
     }
 
     final <T> int tell(T answer, BiConsumer<PrintWriter, T> text) {
@@ -130,7 +137,7 @@ final class JobCommand extends Noun {
       output.print(
           checks,
           out -> {
-            JobTexts.checks(out, checks);
+            JobTexts.checks(out, checks, spec.protectsRecords());
             out.printf(
                 "%n%s of %s connected sites could take part; round.quorum is %s. Nothing was"
                     + " trained.%n",
@@ -175,7 +182,12 @@ final class JobCommand extends Noun {
   static final class Show extends OneJob {
     @Override
     public Integer call() {
-      return tell(jobs().job(name), JobTexts::details);
+      return tell(
+          jobs().job(name),
+          (out, job) -> {
+            JobTexts.details(out, job);
+            sayIfPrivate(out, name);
+          });
     }
   }
 
@@ -224,7 +236,12 @@ final class JobCommand extends Noun {
   static final class Status extends Question {
     @Override
     public Integer call() {
-      return tell(jobs().status(), JobTexts::status);
+      return tell(
+          jobs().status(),
+          (out, status) -> {
+            JobTexts.status(out, status);
+            sayIfPrivate(out, status.job());
+          });
     }
   }
 

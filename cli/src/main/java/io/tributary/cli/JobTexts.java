@@ -166,9 +166,15 @@ final class JobTexts {
   }
 
   /** What each site has answered to a check. */
-  static void checks(PrintWriter out, Map<String, SiteCheck> checks) {
+  static void checks(PrintWriter out, Map<String, SiteCheck> checks, boolean records) {
     String row = "%-20s %-11s %11s  %-24s %s%n";
-    out.printf(row, "site", "takes part", "usable rows", "missing columns", "unknown values");
+    out.printf(
+        row,
+        "site",
+        "takes part",
+        records ? "records" : "usable rows",
+        "missing columns",
+        "unknown values");
     checks.forEach(
         (site, check) -> {
           out.printf(

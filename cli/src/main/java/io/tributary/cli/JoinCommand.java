@@ -43,6 +43,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -286,7 +287,8 @@ final class JoinCommand extends Verb {
                     null,
                     encoding,
                     null,
-                    decimalComma),
+                    decimalComma,
+                    null),
                 null,
                 null,
                 null,
@@ -298,23 +300,30 @@ final class JoinCommand extends Verb {
   private SiteConfig unchanged(Path file) {
     SiteConfig config = SiteConfig.read(file);
     DataSource kept = config.data() == null ? DataSource.of("none") : config.data();
-    if (differs(data == null ? null : absolute(data), kept.path())
-        || differs(text, kept.text())
-        || differs(label, kept.label())
-        || differs(encoding, kept.encoding())
-        || differs(decimalComma, kept.decimalComma())
-        || differs(proxy, config.coordinator().proxy())
-        || (postQuantum && !config.tls().requirePostQuantum())) {
-      throw refused(
-          file
-              + " says something else than the options: change the file, or leave the options out."
-              + " Nothing was changed");
-    }
+    requireSame(file, "data.path", data == null ? null : absolute(data), kept.path());
+    requireSame(file, "data.text", text, kept.text());
+    requireSame(file, "data.label", label, kept.label());
+    requireSame(file, "data.encoding", encoding, kept.encoding());
+    requireSame(file, "data.decimal-comma", decimalComma, kept.decimalComma());
+    requireSame(file, "coordinator.proxy", proxy, config.coordinator().proxy());
+    requireSame(
+        file,
+        "tls.require-post-quantum",
+        postQuantum ? true : null,
+        config.tls().requirePostQuantum());
     return config;
   }
 
-  private static boolean differs(Object stated, Object kept) {
-    return stated != null && !stated.equals(kept);
+  private static void requireSame(Path file, String key, Object stated, Object kept) {
+    if (stated != null && !stated.equals(kept)) {
+      throw refused(
+          "%s in %s is %s, but the command says %s: change the file, or leave the option out. Nothing was changed"
+              .formatted(
+                  key,
+                  file,
+                  Route.withoutPassword(Objects.toString(kept, "absent")),
+                  Route.withoutPassword(stated.toString())));
+    }
   }
 
   private void checkData(SiteConfig config) throws IOException {
@@ -465,7 +474,8 @@ final class JoinCommand extends Verb {
               the number of examples; counts and sums of how well a model does on them
               which of the job's columns are missing here, or have other values or units
             Never leaves: the rows and texts, the names of files, this site's key.
-            An update can still betray something of its data. To narrow this, change policy in %s.
+            An update can still betray something of its data, unless the job is private (docs/privacy.md).
+            To take private jobs only, or fewer columns, state privacy or policy in %s.
             For one job, exactly:  %s client explain --config %3$s --job JOB.yaml
             To start this site:    %4$s client start --config %3$s
 

@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import io.netty.handler.ssl.SslContext;
+import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.config.UserErrorException;
@@ -12,13 +13,11 @@ import io.tributary.common.wire.WireClient;
 import io.tributary.common.wire.WireConnectException;
 import io.tributary.common.wire.v1.CertificateAnswer;
 import io.tributary.common.wire.v1.Envelope;
-import io.tributary.common.wire.v1.RefusalCode;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -64,7 +63,7 @@ record Link(Tls tls, CertificateAnswer answer, Duration ahead, WireConnectExcept
   }
 
   static Link ask(Route route, SslContext context, Envelope request) {
-    LiveLine.show("asks " + route);
+    LiveLine.show(() -> Activity.waiting("waits for " + route + ", 20 s at most"));
     AtomicReference<Tls> tls = new AtomicReference<>();
     try (WireClient wire = new WireClient(Clock.systemUTC())) {
       return wire.ask(route, context, request, session -> tls.set(Tls.of(session)))
@@ -83,8 +82,7 @@ record Link(Tls tls, CertificateAnswer answer, Duration ahead, WireConnectExcept
   }
 
   boolean isRevoked() {
-    return failure != null
-        && failure.refusal().equals(Optional.of(RefusalCode.REFUSAL_CODE_REVOKED));
+    return failure != null && failure.isRevoked();
   }
 
   /** Returns this link if it has an answer. */

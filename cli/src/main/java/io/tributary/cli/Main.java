@@ -26,7 +26,7 @@ public final class Main {
   /** As {@code --help} lists them. */
   private static final List<String> NOUNS =
       List.of(
-          "certs coordinator client job site log predict generate model demo simulate doctor prepare"
+          "certs coordinator client job site log privacy predict generate model demo simulate doctor prepare"
               .split(" ", -1));
 
   private Main() {}
@@ -100,6 +100,7 @@ public final class Main {
       case "job" -> new JobCommand();
       case "site" -> new SiteCommand();
       case "log" -> new LogCommand();
+      case "privacy" -> new PrivacyCommand();
       case "predict" -> new PredictCommand();
       case "generate" -> new GenerateCommand();
       case "model" -> new ModelCommand();

@@ -39,6 +39,7 @@ final class TableOptions {
     Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
     boolean json =
         DataFiles.at(path).stream().anyMatch(file -> DataFormat.at(file) == DataFormat.JSON_LINES);
+    keys.remove("person");
     keys.put("path", path.toString());
     keys.put("format", json ? DataFormat.JSON_LINES : DataFormat.CSV);
     if (json) {

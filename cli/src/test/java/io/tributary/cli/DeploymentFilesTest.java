@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.TemplateCommand;
+import io.tributary.client.SiteConfig;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.io.IOException;
@@ -53,25 +54,32 @@ class DeploymentFilesTest {
 
   @Test
   void aClientJoinsAndHasNoPort() {
-    assertThatThrownBy(chart().set("role", "client")::call)
-        .hasMessageContaining("data.claim is missing");
+    assertThatThrownBy(chart().set("role", "client")::call).hasMessageContaining(" is missing");
     List<JsonNode> objects =
-        objects(chart().set("role", "client").set("data.claim", "rows").set("data.path", "a.csv"));
-    assertThat(objects).hasSize(1);
+        objects(
+            chart()
+                .set("role", "client")
+                .set("dataClaim", "rows")
+                .set("client.data", "/data/a.csv")
+                .set("client.coordinator.host", "fed")
+                .set("client.coordinator.port", 443));
+    assertThat(objects)
+        .extracting(each -> each.path("kind").asText())
+        .containsExactly("ConfigMap", "StatefulSet");
+    assertThat(
+            read(objects.get(0).at("/data/client.yaml").asText(), SiteConfig.class).data().path())
+        .isEqualTo("/data/a.csv");
     String[] words =
         objects
-            .get(0)
-            .at("/spec/template/spec/containers/0/args")
-            .valueStream()
-            .map(JsonNode::asText)
-            .toArray(String[]::new);
+            .get(1)
+            .at("/spec/template/spec/containers/0/args/0")
+            .asText()
+            .replaceFirst("(?s).*exec tributary ", "")
+            .strip()
+            .split(" ", -1);
     assertThat(
-            Main.commandLine(words)
-                .parseArgs(words)
-                .subcommand()
-                .subcommand()
-                .matchedOptionValue("--data", Path.of("")))
-        .hasToString("/data/a.csv");
+            Main.commandLine(words).parseArgs(words).subcommand().subcommand().commandSpec().name())
+        .isEqualTo("join");
   }
 
   @Test

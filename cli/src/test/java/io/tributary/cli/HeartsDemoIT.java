@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,5 +76,32 @@ class HeartsDemoIT {
 
   private static String lastLine(Path file) throws IOException {
     return Files.readString(file).lines().reduce("", (a, b) -> b);
+  }
+
+  @Test
+  @Tag("slow")
+  void privateRecordsCostTheHospitalsLittle() throws Exception {
+    Path out = directory.resolve("out");
+    assertThat(
+            new ProcessBuilder(
+                    System.getProperty("tributary.dist") + "/bin/tributary",
+                    "demo",
+                    "hearts",
+                    "--epsilon",
+                    "3",
+                    "--data",
+                    hearts().toString(),
+                    "--output",
+                    "json")
+                .redirectErrorStream(true)
+                .redirectOutput(out.toFile())
+                .start()
+                .waitFor())
+        .isZero();
+    JsonNode rows = new ObjectMapper().readTree(lastLine(out)).path("rows");
+    assertThat(rows.at("/2/epsilon").asDouble()).isEqualTo(3);
+    assertThat(rows.at("/2/mean").asDouble())
+        .isGreaterThan(0.85)
+        .isGreaterThan(rows.at("/0/mean").asDouble() - 0.02);
   }
 }

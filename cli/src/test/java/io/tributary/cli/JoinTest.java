@@ -170,6 +170,8 @@ class JoinTest {
         .contains("300 rows", "X25519MLKEM768", "agrees", "Never leaves");
     X509Certificate first = certificate("north");
     assertThat(Certificates.life(first)).isEqualTo(Duration.ofDays(30));
+    assertThat(run(3, join + " --dir ~north --data ~other.csv"))
+        .contains("data.path in", "other.csv");
     run(0, join + DATA + " --dir ~north");
     assertThat(run(3, join + DATA + " --dir ~thief")).contains("no invitation is open");
     ClientAgent north = start("north");
@@ -193,10 +195,7 @@ class JoinTest {
   void twoFilesDoWhatALineDoesAndAnOldCertificateRenewsItself() throws Exception {
     run(0, "certs request --site north --dir ~north");
     run(3, "certs sign --request ~north/site.csr --dir ~pki --site south --out ~signed.pem");
-    run(
-        0,
-        "certs sign --request ~north/site.csr --dir ~pki --site north --address THERE --out"
-            + " ~signed.pem");
+    run(0, "certs sign --request ~north/site.csr --dir ~pki --site north --out" + " ~signed.pem");
     run(0, "client join ~signed.pem --dir ~north" + DATA);
     PublicKey key = certificate("north").getPublicKey();
     SiteRegister then =

@@ -254,6 +254,59 @@ class TablesTest {
   }
 
   @Test
+  void aPrivateJobTellsNothingOfBadRowsAndTheNextIsBeyondTheBudget() throws Exception {
+    federate("patients");
+    Files.copy(directory.resolve("job.yaml"), directory.resolve("plain.yaml"));
+    change(
+        "job.yaml",
+        "rounds: 15",
+        "rounds: 5\nprivacy: {protect: record, epsilon: 3, delta: 1.0e-5}");
+    change("south.csv", "(invented-301;\\d+;)\\w+", "$1secret");
+    change("south.yaml", "\ndata:", "\nprivacy: {epsilon: 4, delta: 1.0e-6}\ndata:");
+    String atSouth = " --config ~south.yaml --job ~job.yaml";
+    assertThat(run(0, "client explain" + atSouth))
+        .contains(
+            "Private: each of 300 records, epsilon 3.00 (delta 1e-05) for 5 rounds",
+            "0.00 of 4.00 spent",
+            "does not cover");
+    assertThat(run(0, "client data" + atSouth)).contains("secret", "of no use");
+    start("north", "south");
+    assertThat(train().scores()).isNull();
+    assertThat(run(0, "job show patients --config ~coordinator.yaml"))
+        .contains("not reported: private", "2/2");
+    run(0, "predict --data ~new.csv --model " + finished.get("south").take());
+    for (String job : List.of("job", "plain")) {
+      assertThat(run(3, "job check --config ~coordinator.yaml --job ~" + job + ".yaml"))
+          .containsPattern("south +no +300 +- +-\n.*budget");
+    }
+    assertThat(run(0, "client budget --config ~south.yaml"))
+        .containsPattern("patients\\S+ +5 +6 +0 +3\\.\\d+\n");
+    assertThat(run(3, "client explain" + atSouth)).contains("would be spent in round");
+    open.pop().close();
+    assertThat(directory.resolve("south-home/outbox")).isEmptyDirectory();
+    change("job.yaml", "name: patients", "name: second");
+    run(0, "job submit --config ~coordinator.yaml --job ~job.yaml");
+    assertThat(run(3, "client start --until-done --config ~south.yaml"))
+        .contains("would be spent in round");
+    assertThat(
+            run(
+                0,
+                "client budget --config ~south.yaml --add study --rate 0.01 --noise 1.1 --steps"
+                    + " 1000"))
+        .containsPattern("study +0 +0 +1 ")
+        .doesNotContain("second");
+    assertThat(run(0, "privacy plan --rate 0.01 --noise 1.1 --steps 1000 --delta 1e-5"))
+        .contains("epsilon 1.725");
+    assertThat(run(0, "privacy plan --epsilon 3 --records 400 --batch-size 16 --steps 800"))
+        .contains("noise 1.89");
+    assertThat(
+            json("simulate --job ~job.yaml --data ~north.csv --sites 2 --test ~north.csv")
+                .at("/testScores/auc")
+                .asDouble())
+        .isGreaterThan(0.6);
+  }
+
+  @Test
   void textsGoTheSameWay() throws Exception {
     federate("messages");
     start("north", "south");

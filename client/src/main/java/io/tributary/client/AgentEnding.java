@@ -17,7 +17,9 @@ public record AgentEnding(Kind kind, String message) {
     /** The agent was asked to stop. */
     STOPPED(0),
     /** The job gave no last model, or this site cannot take part before its operator acts. */
-    FAILED(1);
+    FAILED(1),
+    /** The site's privacy budget does not allow the job, or its key is revoked. */
+    REFUSED(3);
 
     private final int exitCode;
 

@@ -99,7 +99,8 @@ public final class ClientAgent implements AutoCloseable {
                   options.limits(),
                   options.sessionBounds(),
                   options.untilDone(),
-                  0),
+                  0,
+                  config.privacy()),
               trainer,
               home.home(),
               new ClientPorts(

@@ -125,7 +125,12 @@ public final class ClientCore {
       SiteSetup setup, LocalTrainer trainer, Path home, ClientPorts ports) {
     HomeStorage storage =
         new HomeStorage(
-            SiteHome.open(home), setup.site(), setup.limits(), ports.verifier(), ports.clock());
+            SiteHome.open(home),
+            setup.site(),
+            setup.limits(),
+            ports.verifier(),
+            ports.clock(),
+            setup.budget());
     return new ClientCore(setup, trainer, storage, ports);
   }
 
@@ -296,11 +301,11 @@ public final class ClientCore {
     // one's mistake for a while, a renewed certificate or another server at that address.
     if (failure instanceof WireConnectException explained
         && isPermanent(explained)
-        && (!everOpened
-            || explained.refusal().equals(Optional.of(RefusalCode.REFUSAL_CODE_REVOKED)))) {
+        && (!everOpened || explained.isRevoked())) {
       end(
           new AgentEnding(
-              AgentEnding.Kind.FAILED, "site " + setup.site() + ": " + failure.getMessage()));
+              explained.isRevoked() ? AgentEnding.Kind.REFUSED : AgentEnding.Kind.FAILED,
+              "site " + setup.site() + ": " + failure.getMessage()));
       return;
     }
     retry(failure.getMessage());
@@ -350,6 +355,7 @@ public final class ClientCore {
     AgentEnding over = AgentEnding.after(farewell);
     LOG.info("site={} {}", setup.site(), over.message());
     tasks.jobEnded(farewell.getRunId(), over.message());
+    tasks.tidy(false);
     if (farewell.hasModel()) {
       finished.ifPresent(models -> models.completed(farewell.getModel(), this::send));
     }
@@ -489,12 +495,24 @@ public final class ClientCore {
         return; // closed meanwhile: whatever it says is said again on the next one
       }
       switch (message.getMessageCase()) {
-        case TASK_OFFER -> tasks.offered(message.getTaskOffer());
+        case TASK_OFFER -> {
+          tasks.offered(message.getTaskOffer());
+          tasks
+              .refusalByBudget()
+              .filter(any -> setup.untilDone())
+              .ifPresent(
+                  why ->
+                      end(
+                          new AgentEnding(
+                              AgentEnding.Kind.REFUSED,
+                              "site " + setup.site() + " refuses the job: " + why)));
+        }
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());
         case TASK_OUTCOME -> tasks.outcome(message.getTaskOutcome());
         case CHECK_REQUEST -> tasks.check(message.getCheckRequest());
         case LOG_ENTRIES -> {
           log.ifPresent(each -> each.received(message.getLogEntries(), connection));
+          tasks.tidy(false);
           finished.ifPresent(
               models -> models.logged(message.getLogEntries(), ClientCore.this::send));
         }

@@ -112,7 +112,7 @@ public final class ClientHost implements AutoCloseable {
               .ending()
               .thenAccept(
                   ending -> {
-                    if (ending.kind() == AgentEnding.Kind.FAILED && agents.size() > 1) {
+                    if (ending.kind().exitCode() != 0 && agents.size() > 1) {
                       LOG.error("site={} has ended: {}", agent.site(), ending.message());
                     }
                   });

@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -69,4 +70,33 @@ interface ClientStorage {
    * when the finished model comes.
    */
   default void keepScaling(TaskId task, TableConfig scaled) throws IOException {}
+
+  /** Writes the line of a private update. */
+  interface Charge {
+    void charge(ReadyUpdate update) throws IOException;
+  }
+
+  /** The account of a site's private releases. */
+  PrivacyAccount account(SiteName site);
+
+  /** Takes a private update in; {@link #erase} leaves it. */
+  ReadyUpdate putPrivate(
+      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
+      throws IOException;
+
+  /** The private update that was trained for an earlier attempt of an order. */
+  Optional<ReadyUpdate> again(SiteName site, TaskOrder order) throws IOException;
+
+  /** In how many rounds of a run the signed log has an update of this site. */
+  default long folded(String run) {
+    return 0;
+  }
+
+  /**
+   * Lets go of private updates that nobody will ask for again.
+   *
+   * @param counted whether the site's last update has just got its receipt
+   * @param sparedRun of the task at hand; or null
+   */
+  void tidy(SiteName site, boolean counted, String sparedRun);
 }

@@ -8,6 +8,7 @@ import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
@@ -87,6 +88,7 @@ final class ClientTasks {
   private long bytesSentAtLastCheck;
   private CompletableFuture<Void> transfer; // of the update's chunks, while they go out
   private boolean useful;
+  private String refusalByBudget;
 
   // Read on the event loop, written on the agent's thread.
   private volatile ClientTask receiving;
@@ -123,6 +125,16 @@ final class ClientTasks {
   /** Whether the update at hand may be counted already, so that its receipt is awaited. */
   boolean awaitsReceipt() {
     return current != null && current.mayBeCommitted();
+  }
+
+  /** Why the site's budget has refused a whole job, if it has. */
+  Optional<String> refusalByBudget() {
+    return Optional.ofNullable(refusalByBudget);
+  }
+
+  /** See {@link ClientStorage#tidy}. */
+  void tidy(boolean counted) {
+    storage.tidy(setup.site(), counted, current == null ? null : current.id.runId());
   }
 
   // ---- the connection ----
@@ -289,7 +301,7 @@ final class ClientTasks {
                 : "the coordinator has moved on, and offers " + id);
       }
       current = new ClientTask(id, job, model.digest());
-      begin(current, offer.getJobJson().toByteArray(), model);
+      begin(current, offer, model);
     }
     take(current);
     answer(current, model);
@@ -308,9 +320,14 @@ final class ClientTasks {
     tell(task);
   }
 
-  private void begin(ClientTask task, byte[] jobJson, Manifest model) {
+  private void begin(ClientTask task, TaskOffer offer, Manifest model) {
     try {
-      TaskOrder order = admission.admit(task.id, jobJson, model);
+      TaskOrder order =
+          admission.admit(
+              task.id,
+              offer.getJobJson().toByteArray(),
+              model,
+              Integer.toUnsignedLong(offer.getUpdatesHeld()));
       Layout layout = order.terms().job().modelConfig().layout();
       boolean partlyFrozen = layout.trainableCount() < layout.parameterCount();
       ModelDownload download =
@@ -323,6 +340,10 @@ final class ClientTasks {
       }
     } catch (TaskRefusedException e) {
       refuse(task, e.getMessage());
+      if (e.getCause() instanceof UserErrorException cause
+          && cause.kind() == UserErrorException.Kind.REFUSED) {
+        refusalByBudget = e.getMessage();
+      }
     } catch (IOException | UncheckedIOException e) {
       LOG.error("task={} cannot store the model", task.id, e);
       refuse(task, "this site cannot store the model");
@@ -508,6 +529,7 @@ final class ClientTasks {
       case OUTCOME_CODE_UNSPECIFIED, UNRECOGNIZED ->
           throw new ProtocolException("outcome code of task " + id + " is unknown");
     }
+    tidy(outcome.hasReceipt());
     forget();
     TaskOffer next = waitingOffer;
     if (next != null && isConnected()) {
@@ -562,6 +584,11 @@ final class ClientTasks {
 
   /** A job is over: its task goes, unless the update may have been counted. */
   void jobEnded(String run, String reason) {
+    try {
+      storage.account(setup.site()).ended(run);
+    } catch (IOException e) {
+      LOG.warn("run={} its rounds to come stay reserved: {}", run, e.toString());
+    }
     if (waitingOffer != null && waitingOffer.getKey().getRunId().equals(run)) {
       waitingOffer = null;
     }

@@ -8,13 +8,23 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.UpdateEncoding;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tls.SiteName;
+import io.tributary.training.PrivateSteps;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a task asks of a site, on {@link TaskExecutor}'s thread: model file in, update file or
@@ -28,6 +38,10 @@ import java.util.Optional;
  * never trained again.
  */
 final class ClientTraining {
+  private static final Logger LOG = LoggerFactory.getLogger(ClientTraining.class);
+
+  private static final int NAMED_FAILURES = 5;
+
   private final SiteName site;
   private final LocalTrainer trainer;
   private final ClientStorage storage;
@@ -45,6 +59,9 @@ final class ClientTraining {
     UpdateTerms terms = order.terms();
     // The coordinator hears at once that work has begun, not with the first step that is done.
     control.progress(0, terms.plan().steps());
+    if (terms.privacy() != null) {
+      return trainOnce(order, model, control);
+    }
     TrainingTask task = new TrainingTask(terms.job(), order.id().round(), site, weights(model));
     keepScaling(order);
     LocalUpdate update = trainer.train(task, control);
@@ -64,6 +81,9 @@ final class ClientTraining {
       throws IOException {
     UpdateTerms terms = order.terms();
     control.progress(0, terms.plan().evaluationExamples());
+    if (terms.privacy() != null) {
+      return evaluateOnce(order, model, control);
+    }
     EvaluationTask task = new EvaluationTask(terms.job(), order.id().round(), weights(model));
     keepScaling(order);
     LocalEvaluation evaluation = trainer.evaluate(task, control);
@@ -75,6 +95,110 @@ final class ClientTraining {
       throw new TaskRefusedException("this site has no held-out text to evaluate a model on");
     }
     return evaluation;
+  }
+
+  /**
+   * Noise is never the same twice: a round's update is trained and charged once, and then only sent
+   * again.
+   */
+  private synchronized ReadyUpdate trainOnce(
+      TaskOrder order, ModelDownload model, TaskControl control) throws IOException {
+    Optional<ReadyUpdate> kept = storage.again(site, order);
+    if (kept.isPresent()) {
+      return kept.get();
+    }
+    PrivacyAccount account = storage.account(site);
+    PrivacyAccount.Terms terms = order.terms().privacy();
+    JobSpec job = terms.job();
+    int steps = job.local().steps();
+    try {
+      double sigma = account.noise(order.id(), terms);
+      float[] delta =
+          privately(
+              order,
+              model,
+              terms.split().training(),
+              task ->
+                  task.train(
+                      job.local().learningRate(order.id().round(), job.rounds()),
+                      sigma,
+                      done -> control.progress(done, steps)));
+      float[] values =
+          order.terms().prepare(new LocalUpdate(delta, terms.split().training().length, Map.of()));
+      control.checkNotCancelled();
+      crash.reached(CrashMoment.UPDATE_TRAINED);
+      ReadyUpdate ready =
+          storage.putPrivate(
+              site,
+              order,
+              out -> job.update().encoding().write(values, out),
+              update -> {
+                account.charge(
+                    SpendFile.Line.train(
+                        order.id(), sigma, terms.rate(), steps, update.manifest().digest()));
+                crash.reached(CrashMoment.SPEND_RECORDED);
+              });
+      crash.reached(CrashMoment.OUTBOX_WRITTEN);
+      return ready;
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
+  }
+
+  private synchronized LocalEvaluation evaluateOnce(
+      TaskOrder order, ModelDownload model, TaskControl control) throws IOException {
+    PrivacyAccount account = storage.account(site);
+    SpendFile.Line line = account.judged(order.id(), order.model().digest()).orElse(null);
+    if (line == null) {
+      int[][] records = order.terms().privacy().split().heldOut();
+      double sigma = account.judgeNoise(order.id());
+      long sum =
+          privately(
+              order,
+              model,
+              records,
+              task -> task.evaluate(sigma, done -> control.progress(done, records.length)));
+      line = SpendFile.Line.judge(order.id(), sigma, order.model().digest(), records.length, sum);
+      try {
+        account.charge(line);
+      } catch (UserErrorException e) {
+        throw new TaskRefusedException(e.getMessage(), e);
+      }
+      crash.reached(CrashMoment.SPEND_RECORDED);
+    }
+    return new LocalEvaluation(Math.max(0, line.sum()) / PrivateSteps.LOSS_UNITS, line.records());
+  }
+
+  private static <R> R privately(
+      TaskOrder order, ModelDownload model, int[][] records, Function<PrivateSteps, R> work)
+      throws IOException {
+    AtomicReference<R> result = new AtomicReference<>();
+    AtomicInteger failures = new AtomicInteger();
+    order
+        .terms()
+        .privacy()
+        .data()
+        .model()
+        .with(
+            weights(model),
+            byRecord ->
+                result.set(
+                    work.apply(
+                        new PrivateSteps(
+                            order.terms().job(),
+                            byRecord,
+                            records,
+                            (row, failure) -> {
+                              if (failures.getAndIncrement() < NAMED_FAILURES) {
+                                LOG.warn(
+                                    "task={} row or text {} cannot be computed, and counts as"
+                                        + " nothing: {}",
+                                    order.id(),
+                                    row + 1,
+                                    OneLine.of(failure));
+                              }
+                            }))));
+    return result.get();
   }
 
   private static float[] weights(ModelDownload model) throws IOException {

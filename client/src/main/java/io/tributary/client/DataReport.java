@@ -100,7 +100,11 @@ public record DataReport(
     SiteData data = SiteData.of(reading.dataset(), site.tokenizerPath(), limits);
     TokenizedTexts texts = counted(data, job);
     int copies = new TextCopies(data.by(TextModelConfig.BYTES).orElseThrow()).count();
-    DataForJob forJob = job == null ? null : forJob(site, job, data);
+    boolean governed = job != null && (job.protectsRecords() || site.privacy() != null);
+    if (governed) {
+      problems.addAll(TaskAdmission.privateFindings(site, job, data));
+    }
+    DataForJob forJob = job == null || governed ? null : forJob(site, job, data);
     warnOfTexts(reading, copies, problems);
     if (forJob != null) {
       addProblems(forJob, texts, problems);

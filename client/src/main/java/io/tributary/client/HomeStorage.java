@@ -1,8 +1,13 @@
 package io.tributary.client;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.receipts.LogFile;
+import io.tributary.common.receipts.StatementBodies;
+import io.tributary.common.receipts.StatementException;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
@@ -14,8 +19,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,9 +36,19 @@ final class HomeStorage implements ClientStorage {
   private final Outbox outbox;
   private final ReceiptStore receipts;
   private final SiteLog log;
+  private final PrivacyAccount account;
+  private final WireLimits limits;
+  private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
 
   HomeStorage(
-      SiteHome home, SiteName site, WireLimits limits, StatementVerifier verifier, Clock clock) {
+      SiteHome home,
+      SiteName site,
+      WireLimits limits,
+      StatementVerifier verifier,
+      Clock clock,
+      SiteBudget budget) {
+    this.account = PrivacyAccount.open(home.outbox().getParent(), budget, clock);
+    this.limits = limits;
     this.home = home;
     this.models = new ModelCache(home.models(), clock);
     this.outbox = new Outbox(home.outbox(), limits);
@@ -40,17 +58,33 @@ final class HomeStorage implements ClientStorage {
 
   @Override
   public Optional<ReadyUpdate> restore() {
-    Optional<ReadyUpdate> left = outbox.restore();
+    List<ReadyUpdate> all = new ArrayList<>(outbox.restore().stream().toList());
     try {
-      if (left.isPresent() && receipts.holdsReceiptOf(left.get())) {
-        LOG.info("task={} update leaves the outbox: its receipt is kept", left.get().task());
-        outbox.erase(left.get());
-        return Optional.empty();
+      for (Path run : SiteHome.newestFirst(home.outbox(), "*.*")) {
+        if (Files.isDirectory(run)) {
+          outboxOf(run.getFileName().toString()).restore(account::isCharged).ifPresent(all::add);
+        }
       }
     } catch (IOException e) {
-      LOG.warn("task={} cannot look for its receipt: asking again", left.get().task(), e);
+      throw failed(
+          "the outbox %s cannot be read (%s): check the disk and its permissions"
+              .formatted(home.outbox(), e),
+          e);
     }
-    return left;
+    return all.stream().filter(this::lacksReceipt).findFirst();
+  }
+
+  private boolean lacksReceipt(ReadyUpdate left) {
+    try {
+      if (receipts.holdsReceiptOf(left)) {
+        LOG.info("task={} update leaves the outbox: its receipt is kept", left.task());
+        outbox.erase(left);
+        return false;
+      }
+    } catch (IOException e) {
+      LOG.warn("task={} cannot look for its receipt: asking again", left.task(), e);
+    }
+    return true;
   }
 
   @Override
@@ -98,5 +132,62 @@ final class HomeStorage implements ClientStorage {
       SiteHome.requireRoom(file.getParent(), "scalings", "*");
     }
     DurableFiles.writeOwnerOnly(file, ConfigReader.toCanonicalJson(scaled));
+  }
+
+  @Override
+  public PrivacyAccount account(SiteName site) {
+    return account;
+  }
+
+  @Override
+  public ReadyUpdate putPrivate(
+      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
+      throws IOException {
+    return outboxOf(order.id().runId()).put(order, content, charge);
+  }
+
+  @Override
+  public Optional<ReadyUpdate> again(SiteName site, TaskOrder order) throws IOException {
+    return outboxOf(order.id().runId()).again(order, account::isCharged);
+  }
+
+  private Outbox outboxOf(String run) {
+    return privateOutboxes.computeIfAbsent(
+        run, any -> new Outbox(home.outbox().resolve(run), limits));
+  }
+
+  /** The site's pseudonym stands on its receipts: without one, the log tells it nothing. */
+  @Override
+  public long folded(String run) {
+    long[] rounds = {0};
+    try {
+      String pseudonym = receipts.pseudonym(run).orElse(null);
+      if (pseudonym != null && log.next(run) > 0) {
+        LogFile.read(
+            SiteLog.fileOf(home.log(), run),
+            entry ->
+                rounds[0] +=
+                    StatementBodies.entry(entry.getBody()).folded().stream()
+                        .filter(update -> update.pseudonym().equals(pseudonym))
+                        .count());
+      }
+    } catch (IOException | StatementException e) {
+      LOG.warn("run={} cannot count its updates in the log: {}", run, e.toString());
+    }
+    return rounds[0];
+  }
+
+  @Override
+  public void tidy(SiteName site, boolean counted, String sparedRun) {
+    privateOutboxes.forEach(
+        (run, box) -> {
+          try {
+            if (!run.equals(sparedRun) && Files.exists(home.outbox().resolve(run))) {
+              box.removeBefore(account.isOver(run) ? Integer.MAX_VALUE : log.next(run));
+            }
+          } catch (IOException e) {
+            LOG.warn("run={} cannot empty its outbox: {}", run, e.toString());
+          }
+        });
   }
 }

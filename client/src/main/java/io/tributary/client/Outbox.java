@@ -4,6 +4,7 @@ import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.ChunkSource;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
@@ -11,13 +12,16 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,15 +37,21 @@ import org.slf4j.LoggerFactory;
  * dropped at the next start, like one whose bytes are not those of its entry. It is never sent, for
  * what left before a crash and what leaves after it must be the same bytes.
  *
+ * <p>A private run has an outbox of its own. There the entry is {@code entry.prepared} until the
+ * spend file has the update's line.
+ *
  * <p>Holds at most one update; its bounds are those of the wire. Written by the task executor, read
  * and erased on the agent's thread.
  */
 final class Outbox {
   private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
 
+  private static final int SEAL_BYTES = 2 * Digest.BYTES + 1; // hexadecimal digits, end of line
+
   private final Path directory;
   private final Path update;
   private final Path entry;
+  private final Path prepared;
   private final WireLimits limits;
   private ReadyUpdate held; // guarded by this
 
@@ -49,6 +59,7 @@ final class Outbox {
     this.directory = directory;
     this.update = directory.resolve("update");
     this.entry = directory.resolve("entry");
+    this.prepared = directory.resolve("entry.prepared");
     this.limits = limits;
   }
 
@@ -59,12 +70,25 @@ final class Outbox {
    *     nothing is deleted
    */
   synchronized Optional<ReadyUpdate> restore() {
+    return restore(any -> true);
+  }
+
+  /** The same where an update counts only if it was charged. */
+  synchronized Optional<ReadyUpdate> restore(Predicate<ReadyUpdate> charged) {
     try {
       SiteHome.deleteUnfinished(directory);
       held = null;
-      if (Files.exists(entry)) {
+      Path found = Files.exists(prepared) ? prepared : entry;
+      if (Files.exists(found)) {
         try {
-          held = read();
+          ReadyUpdate read = read(found);
+          if (!charged.test(read)) {
+            throw new DamagedException("the spend file has no line of it");
+          }
+          if (found.equals(prepared)) {
+            DurableFiles.publish(prepared, entry);
+          }
+          held = read;
           LOG.info("task={} update {} is in the outbox", held.task(), held.manifest());
         } catch (DamagedException e) {
           drop(e.getMessage());
@@ -83,7 +107,7 @@ final class Outbox {
     return Optional.ofNullable(held);
   }
 
-  private ReadyUpdate read() throws IOException, DamagedException {
+  private ReadyUpdate read(Path entry) throws IOException, DamagedException {
     if (Files.size(entry) > Descriptor.MAX_BYTES) {
       throw new DamagedException("its descriptor has " + Files.size(entry) + " bytes");
     }
@@ -142,6 +166,65 @@ final class Outbox {
   }
 
   /**
+   * Takes a private update in. After a failure, {@link #restore} finds out whether it was charged.
+   */
+  synchronized ReadyUpdate put(
+      TaskOrder order, DurableFiles.Content content, ClientStorage.Charge charge)
+      throws IOException {
+    DurableFiles.createOwnerOnlyDirectories(directory);
+    delete();
+    DurableFiles.writeOwnerOnly(update, content);
+    ReadyUpdate ready =
+        ReadyUpdate.of(
+            order,
+            ChunkSource.ofFile(update, Manifest.of(update, order.terms().chunkBytes())),
+            Map.of());
+    DurableFiles.writeOwnerOnly(prepared, Descriptor.of(ready).encode());
+    charge.charge(ready);
+    DurableFiles.publish(prepared, entry);
+    held = ready;
+    return ready;
+  }
+
+  /** The private update that answers an order, under the order's attempt from now on. */
+  synchronized Optional<ReadyUpdate> again(TaskOrder order, Predicate<ReadyUpdate> charged)
+      throws IOException {
+    Optional<ReadyUpdate> same =
+        Files.exists(directory)
+            ? restore(charged).flatMap(kept -> kept.answering(order))
+            : Optional.empty();
+    if (same.isPresent()) {
+      DurableFiles.writeOwnerOnly(entry, Descriptor.of(same.get()).encode());
+      held = same.get();
+    }
+    return same;
+  }
+
+  /** Removes a private run's outbox if its update is of an earlier round. */
+  synchronized void removeBefore(int round) throws IOException {
+    if (round == Integer.MAX_VALUE || (held != null && held.task().round() < round)) {
+      delete();
+      Files.deleteIfExists(directory);
+    }
+  }
+
+  /** One line with the SHA-256 of some JSON, and then that. */
+  static byte[] sealed(byte[] json) {
+    return ByteBuffer.allocate(SEAL_BYTES + json.length)
+        .put((Sha256.hex(json) + "\n").getBytes(StandardCharsets.US_ASCII))
+        .put(json)
+        .array();
+  }
+
+  static byte[] unsealed(byte[] bytes) throws DamagedException {
+    byte[] json = Arrays.copyOfRange(bytes, Math.min(SEAL_BYTES, bytes.length), bytes.length);
+    if (!Arrays.equals(sealed(json), bytes)) {
+      throw new DamagedException("its descriptor does not match its checksum");
+    }
+    return json;
+  }
+
+  /**
    * Forgets an update, durably; does nothing if another has taken its place.
    *
    * @throws IOException if it cannot be deleted: it is found again at the next start
@@ -161,11 +244,10 @@ final class Outbox {
   /** The entry first: an update without one is nothing, an entry without its update a puzzle. */
   private void delete() throws IOException {
     held = null;
-    if (Files.deleteIfExists(entry)) {
-      DurableFiles.syncDirectory(directory);
-    }
-    if (Files.deleteIfExists(update)) {
-      DurableFiles.syncDirectory(directory);
+    for (Path file : List.of(entry, prepared, update)) {
+      if (Files.deleteIfExists(file)) {
+        DurableFiles.syncDirectory(directory);
+      }
     }
   }
 
@@ -217,7 +299,6 @@ final class Outbox {
     static final int MAX_BYTES = 64 * 1024;
 
     private static final int FORMAT = 1;
-    private static final int SEAL_BYTES = 2 * Digest.BYTES + 1; // hexadecimal digits, end of line
 
     /** Checks every part. */
     Descriptor {
@@ -258,11 +339,7 @@ final class Outbox {
     }
 
     byte[] encode() {
-      byte[] json = ConfigReader.toCanonicalJson(this);
-      byte[] seal = (Digest.sha256(json).hex() + "\n").getBytes(StandardCharsets.US_ASCII);
-      byte[] whole = Arrays.copyOf(seal, seal.length + json.length);
-      System.arraycopy(json, 0, whole, seal.length, json.length);
-      return whole;
+      return sealed(ConfigReader.toCanonicalJson(this));
     }
 
     /**
@@ -275,11 +352,7 @@ final class Outbox {
       if (bytes.length <= SEAL_BYTES || bytes.length > MAX_BYTES) {
         throw new DamagedException("its descriptor has " + bytes.length + " bytes");
       }
-      byte[] json = Arrays.copyOfRange(bytes, SEAL_BYTES, bytes.length);
-      byte[] seal = (Digest.sha256(json).hex() + "\n").getBytes(StandardCharsets.US_ASCII);
-      if (!Arrays.equals(seal, Arrays.copyOf(bytes, SEAL_BYTES))) {
-        throw new DamagedException("its descriptor does not match its checksum");
-      }
+      byte[] json = unsealed(bytes);
       Descriptor read;
       try {
         read = ConfigReader.readJson(json, Descriptor.class, "its descriptor");

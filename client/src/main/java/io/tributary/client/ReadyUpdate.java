@@ -5,6 +5,7 @@ import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * An update that has passed everything and waits for its receipt.
@@ -40,5 +41,17 @@ record ReadyUpdate(
 
   Manifest manifest() {
     return bytes.manifest();
+  }
+
+  /** The same bytes for an order with the same run, round, job and model, whatever its attempt. */
+  Optional<ReadyUpdate> answering(TaskOrder order) {
+    boolean same =
+        task.runId().equals(order.id().runId())
+            && task.round() == order.id().round()
+            && job.equals(order.jobDigest())
+            && model.equals(order.model().digest());
+    return same
+        ? Optional.of(new ReadyUpdate(order.id(), job, model, bytes, weight, metrics))
+        : Optional.empty();
   }
 }

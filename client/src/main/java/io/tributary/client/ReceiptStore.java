@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -150,6 +151,17 @@ final class ReceiptStore {
     } catch (StatementException e) {
       return false; // of another attempt, or damaged: the coordinator is asked
     }
+  }
+
+  /** This site's name in a run's log, as any of its receipts says. */
+  Optional<String> pseudonym(String run) throws IOException, StatementException {
+    List<Path> files =
+        Files.exists(directory.resolve(run))
+            ? SiteHome.newestFirst(directory.resolve(run), "*" + SUFFIX)
+            : List.of();
+    return files.isEmpty()
+        ? Optional.empty()
+        : Optional.of(verifier.receipt(statement(files.get(0))).pseudonym());
   }
 
   /**

@@ -1,20 +1,32 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ChunkSource;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
+import io.tributary.common.wire.WireLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * What the clients of a simulation keep, in the memory of their process: one copy of a model for
@@ -29,6 +41,9 @@ public final class SharedMemory implements ClientStorage {
   private static final int MAX_MODELS = ModelCache.MAX_MODELS;
 
   private final Map<Digest, Model> models = new LinkedHashMap<>();
+
+  private final Map<SiteName, PrivacyAccount> accounts = new ConcurrentHashMap<>();
+  private final Map<SiteName, ReadyUpdate> privateUpdates = new ConcurrentHashMap<>();
 
   private static final class Model {
     private final Manifest manifest;
@@ -134,6 +149,58 @@ public final class SharedMemory implements ClientStorage {
     ByteBuffer bytes = out.whole();
     Manifest manifest = Manifest.of(bytes.duplicate(), order.terms().chunkBytes());
     return ReadyUpdate.of(order, ChunkSource.ofBytes(bytes, manifest), metrics);
+  }
+
+  /** What stands for a simulated site's secret: with the job's seed, its split can be repeated. */
+  public static byte[] splitSecret(SiteName site) {
+    return Sha256.begin().digest(site.value().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * What a job means at a simulated site; throws a {@link TaskRefusedException} if the site would
+   * refuse it.
+   */
+  public static LocalPlan plan(SiteName site, JobSpec job, LocalTrainer trainer) {
+    if (!job.protectsRecords()) {
+      return trainer.plan(job);
+    }
+    try {
+      PrivacyAccount account = new SharedMemory().account(site);
+      PrivacyAccount.Terms terms = account.terms(job, () -> trainer.records(job));
+      account.check(terms);
+      return new UpdateTerms(terms, WireLimits.DEFAULT).plan();
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public PrivacyAccount account(SiteName site) {
+    return accounts.computeIfAbsent(
+        site, any -> PrivacyAccount.inMemory(splitSecret(site), null, Clock.systemUTC()));
+  }
+
+  @Override
+  public ReadyUpdate putPrivate(
+      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
+      throws IOException {
+    ReadyUpdate ready = put(order, content, Map.of());
+    charge.charge(ready);
+    privateUpdates.values().removeIf(older -> older.task().round() < order.id().round());
+    privateUpdates.put(site, ready);
+    return ready;
+  }
+
+  @Override
+  public Optional<ReadyUpdate> again(SiteName site, TaskOrder order) {
+    return Optional.ofNullable(privateUpdates.get(site)).flatMap(kept -> kept.answering(order));
+  }
+
+  @Override
+  public void tidy(SiteName site, boolean counted, String sparedRun) {
+    if (counted) {
+      privateUpdates.remove(site);
+    }
   }
 
   /** Gives its array away instead of a copy: an update may be large. */

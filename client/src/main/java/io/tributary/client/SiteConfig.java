@@ -41,6 +41,7 @@ import java.util.Map;
  * @param training what the site chooses of its own training
  * @param tokenizer a Hugging Face {@code tokenizer.json} on this site's disk; null for bytes alone
  * @param trainers of networks that are not of the family
+ * @param privacy the budget of this site's records; null for no bound
  */
 public record SiteConfig(
     Coordinator coordinator,
@@ -51,7 +52,8 @@ public record SiteConfig(
     ReconnectBounds reconnect,
     SiteTraining training,
     String tokenizer,
-    List<TrainerRules> trainers) {
+    List<TrainerRules> trainers,
+    SiteBudget privacy) {
   private static final int MAX_TRAINERS = 64;
 
   /**
@@ -133,6 +135,20 @@ public record SiteConfig(
     }
   }
 
+  /** A site without a budget. */
+  public SiteConfig(
+      Coordinator coordinator,
+      Tls tls,
+      String home,
+      DataSource data,
+      SitePolicy policy,
+      ReconnectBounds reconnect,
+      SiteTraining training,
+      String tokenizer,
+      List<TrainerRules> trainers) {
+    this(coordinator, tls, home, data, policy, reconnect, training, tokenizer, trainers, null);
+  }
+
   /** Fills defaults and checks that everything is there. */
   public SiteConfig {
     required("coordinator", coordinator);
@@ -189,7 +205,7 @@ public record SiteConfig(
   /** The same with other choices of its training. */
   SiteConfig withTraining(SiteTraining other) {
     return new SiteConfig(
-        coordinator, tls, home, data, policy, reconnect, other, tokenizer, trainers);
+        coordinator, tls, home, data, policy, reconnect, other, tokenizer, trainers, privacy);
   }
 
   /** {@link #home} as a path. */
@@ -216,7 +232,8 @@ public record SiteConfig(
         reconnect,
         training,
         tokenizer == null ? null : resolve(directory, tokenizer),
-        trainers.stream().map(trainer -> trainer.resolvedAgainst(directory)).toList());
+        trainers.stream().map(trainer -> trainer.resolvedAgainst(directory)).toList(),
+        privacy);
   }
 
   private static String resolve(Path directory, String path) {

@@ -28,6 +28,8 @@ import java.util.random.RandomGenerator;
  *   id                          {@link #id}
  *   models/                     spools of received models, by digest: see {@link ModelCache}
  *   outbox/                     the update that waits for its receipt: see {@link Outbox}
+ *   outbox/RUN/                 that of a private run, until its round is over
+ *   privacy/                    what was given away: see {@link SpendFile}
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@link ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@link SiteLog}
  *   finished/RUN/               the model of a completed job: see {@link FinishedModels}
@@ -51,7 +53,10 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Homes without the file are older than the choice: all of them trained with one thread. */
   private static final int THREADS_OF_OLDER_HOMES = 1;
 
-  private static final String LAYOUT_VERSION = "tributary-site-2\n";
+  private static final String LAYOUT_VERSION = "tributary-site-3\n";
+
+  /** Had no account; it is upgraded. */
+  private static final String OLDER_LAYOUT = "tributary-site-2\n";
 
   /** Names the directories of a home, whether they are there or not. */
   static SiteHome at(Path home) {
@@ -230,9 +235,27 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     }
   }
 
+  /** Whether a home has yet to get its spend file; from then on, one that is missing is lost. */
+  static boolean lacksAccount(Path home) {
+    return isNewOrOlder(home) && new SpendFile(home).isUnmade();
+  }
+
+  private static boolean isNewOrOlder(Path home) {
+    try {
+      return Files.notExists(home.resolve(LAYOUT))
+          || Files.readString(home.resolve(LAYOUT), StandardCharsets.ISO_8859_1)
+              .equals(OLDER_LAYOUT);
+    } catch (IOException e) {
+      throw unusable("home " + home + " cannot be read", e);
+    }
+  }
+
   private static void requireLayout(Path home) throws IOException {
     Path layout = home.resolve(LAYOUT);
-    if (!Files.exists(layout)) {
+    if (lacksAccount(home)) {
+      new SpendFile(home).create();
+    }
+    if (isNewOrOlder(home)) {
       DurableFiles.writeOwnerOnly(layout, LAYOUT_VERSION.getBytes(StandardCharsets.UTF_8));
       return;
     }

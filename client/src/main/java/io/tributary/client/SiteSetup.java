@@ -14,6 +14,7 @@ import io.tributary.common.wire.WireLimits;
  * @param sessionBounds how long it waits for the coordinator
  * @param untilDone whether the coordinator's farewell ends it; otherwise it stays in service
  * @param jitterSeed of the waits before reconnecting; the site's name is mixed in
+ * @param budget of its records; null for no bound
  */
 public record SiteSetup(
     SiteName site,
@@ -23,4 +24,18 @@ public record SiteSetup(
     WireLimits limits,
     SessionBounds sessionBounds,
     boolean untilDone,
-    long jitterSeed) {}
+    long jitterSeed,
+    SiteBudget budget) {
+  /** Without a budget. */
+  public SiteSetup(
+      SiteName site,
+      SitePolicy policy,
+      SiteTraining training,
+      ReconnectBounds reconnect,
+      WireLimits limits,
+      SessionBounds sessionBounds,
+      boolean untilDone,
+      long jitterSeed) {
+    this(site, policy, training, reconnect, limits, sessionBounds, untilDone, jitterSeed, null);
+  }
+}

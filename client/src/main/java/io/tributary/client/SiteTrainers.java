@@ -12,6 +12,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.NetworkTrainer;
+import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
@@ -152,6 +153,11 @@ public final class SiteTrainers implements LocalTrainer {
   @Override
   public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
     return trainer(job).check(job, policy);
+  }
+
+  @Override
+  public PrivateData records(JobSpec job) {
+    return trainer(job).records(job);
   }
 
   @Override

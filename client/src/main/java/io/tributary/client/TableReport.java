@@ -6,15 +6,18 @@ import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.TableReading;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.stream.IntStream;
 
 /**
  * What a site's table holds and what a job would make of it, for the site's own eyes: the content
@@ -68,7 +71,24 @@ public record TableReport(
     }
     List<DataProblem> problems = new ArrayList<>();
     TableExamples examples = null;
-    if (job != null) {
+    List<String> proposals = List.of();
+    if (job != null && (job.protectsRecords() || site.privacy() != null)) {
+      problems.addAll(TaskAdmission.privateFindings(site, job, new SiteData(table, null)));
+      if (job.modelConfig()
+          instanceof TableConfig model) { // why rows are of no use; none makes the site refuse
+        TableReading reading =
+            new TableReading(
+                table, IntStream.range(0, table.rows()), model.features(), model.label());
+        reading
+            .problems()
+            .forEach(
+                problem ->
+                    problems.add(
+                        new DataProblem(
+                            Severity.WARNING, problem.file(), problem.line(), problem.message())));
+        proposals = reading.proposals();
+      }
+    } else if (job != null) {
       SiteData data = new SiteData(table, null);
       boolean oneClass = site.policy().oneClass();
       examples = job.data().features() == null ? null : data.examples(job, oneClass, problems::add);
@@ -93,7 +113,7 @@ public record TableReport(
         examples == null ? null : examples.training().count(),
         examples == null ? null : examples.heldOut().count(),
         problems,
-        examples == null ? List.of() : examples.reading().proposals());
+        examples == null ? proposals : examples.reading().proposals());
   }
 
   /** The worst that was found, or null if nothing was. */

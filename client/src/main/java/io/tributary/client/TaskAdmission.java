@@ -1,8 +1,13 @@
 package io.tributary.client;
 
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -10,6 +15,10 @@ import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -28,11 +37,13 @@ final class TaskAdmission {
   private final SiteSetup setup;
   private final LocalTrainer trainer;
   private final ClientStorage storage;
+  private final PrivacyAccount account;
 
   TaskAdmission(SiteSetup setup, LocalTrainer trainer, ClientStorage storage) {
     this.setup = setup;
     this.trainer = trainer;
     this.storage = storage;
+    this.account = storage.account(setup.site());
   }
 
   /**
@@ -41,9 +52,26 @@ final class TaskAdmission {
    * @param jobJson as it was offered
    * @throws TaskRefusedException if this site will not do it, with a reason for the coordinator
    */
-  TaskOrder admit(TaskId id, byte[] jobJson, Manifest model) {
+  TaskOrder admit(TaskId id, byte[] jobJson, Manifest model, long updatesHeld) {
     try {
-      return new TaskOrder(id, Digest.sha256(jobJson), model, terms(id, jobJson, model));
+      TaskOrder order = new TaskOrder(id, Digest.sha256(jobJson), model, terms(id, jobJson, model));
+      PrivacyAccount.Terms privacy = order.terms().privacy();
+      if (privacy != null
+          && account.admit(
+              id,
+              order.jobDigest(),
+              privacy,
+              () -> Math.max(updatesHeld, storage.folded(id.runId())))) {
+        privacy
+            .data()
+            .findings()
+            .get()
+            .forEach(finding -> LOG.warn("run={} {}", id.runId(), finding));
+      }
+      return order;
+    } catch (IOException e) {
+      LOG.error("task={} cannot write the spend file: {}", id, e.toString());
+      throw new TaskRefusedException("this site cannot write its spend file", e);
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     } catch (IllegalArgumentException | ArithmeticException e) {
@@ -79,6 +107,11 @@ final class TaskAdmission {
           "the offered model has %s bytes but the job's layout has %s"
               .formatted(model.totalBytes(), expected));
     }
+    if (account.governs(job)) {
+      return new UpdateTerms(
+          privateTerms(job, setup.policy(), setup.training(), () -> records(job, trainer), account),
+          setup.limits());
+    }
     // An evaluation is the same for every choice.
     JobSpec here = trains ? setup.training().chosen(job) : job;
     LocalPlan plan = guarded(here, () -> trainer.plan(here));
@@ -92,7 +125,10 @@ final class TaskAdmission {
   SiteCheck check(byte[] jobJson) {
     try {
       JobSpec job = JobSpec.fromJson(jobJson);
-      SiteCheck check = check(job, setup.policy(), setup.training(), trainer);
+      SiteCheck check =
+          account.governs(job)
+              ? checkPrivate(job, setup.policy(), setup.training(), trainer, account)
+              : check(job, setup.policy(), setup.training(), trainer);
       LOG.info(
           "job={} the coordinator asks whether this site could take part: {}",
           job.name(),
@@ -118,6 +154,68 @@ final class TaskAdmission {
     } catch (TaskRefusedException e) {
       return new SiteCheck(null, e.getMessage());
     }
+  }
+
+  static PrivacyAccount.Terms privateTerms(
+      JobSpec job,
+      SitePolicy policy,
+      SiteTraining training,
+      Supplier<PrivateData> data,
+      PrivacyAccount account) {
+    PrivacyAccount.Terms terms =
+        account.terms(job.rounds() == 0 ? job : training.chosen(job), data);
+    policy.objectionToSteps(terms.job().local().steps()).ifPresent(TaskAdmission::refuseFor);
+    return terms;
+  }
+
+  /**
+   * Answers with the number of records, missing columns and the rule that refuses: nothing of what
+   * records hold.
+   */
+  static SiteCheck checkPrivate(
+      JobSpec job,
+      SitePolicy policy,
+      SiteTraining training,
+      LocalTrainer trainer,
+      PrivacyAccount account) {
+    SiteCheck check = new SiteCheck(null, null);
+    try {
+      policy.objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
+      PrivateData data = records(job, trainer);
+      check =
+          new SiteCheck(
+              (long) data.records().count(), data.missingColumns(), Map.of(), List.of(), null);
+      account.check(privateTerms(job, policy, training, () -> data, account));
+      return check;
+    } catch (TaskRefusedException | UserErrorException e) {
+      return Kinds.with(check, "refusal", e.getMessage());
+    }
+  }
+
+  /** What a site's owner should know of its records for a job that its account governs. */
+  static List<DataProblem> privateFindings(SiteConfig site, JobSpec job, SiteData data) {
+    ModelTrainer trainer = new ModelTrainer(null, data);
+    SiteCheck check =
+        checkPrivate(job, site.policy(), site.training(), trainer, PrivacyAccount.read(site));
+    if (check.refusal() != null) {
+      return List.of(new DataProblem(DataProblem.Severity.REFUSED, null, null, check.refusal()));
+    }
+    PrivateData records = trainer.records(job);
+    List<DataProblem> findings = new ArrayList<>(records.findings().get());
+    if (records.records().copies() > 0) {
+      findings.add(
+          new DataProblem(
+              DataProblem.Severity.WARNING,
+              null,
+              null,
+              "%d of %d records are copies of others, and each is protected by itself: if they are one person's, state data.person"
+                  .formatted(records.records().copies(), records.records().count())));
+    }
+    return findings;
+  }
+
+  private static PrivateData records(JobSpec job, LocalTrainer trainer) {
+    return guarded(job, () -> trainer.records(job));
   }
 
   private static <T> T guarded(JobSpec job, Supplier<T> planning) {

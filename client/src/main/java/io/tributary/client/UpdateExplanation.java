@@ -56,6 +56,7 @@ import java.util.Optional;
  *     report
  * @param messages every kind of message that a site sends, with its fields
  * @param staysHome what never leaves
+ * @param privacy what a private job promises and costs; null for another job
  */
 public record UpdateExplanation(
     String site,
@@ -74,7 +75,8 @@ public record UpdateExplanation(
     List<String> metrics,
     long evaluationExamples,
     List<Message> messages,
-    List<String> staysHome) {
+    List<String> staysHome,
+    List<String> privacy) {
 
   /**
    * One tensor of an update.
@@ -130,10 +132,34 @@ public record UpdateExplanation(
   public static UpdateExplanation of(SiteConfig config, JobSpec job) {
     try (LocalTrainer trainer = SiteTrainers.open(config)) {
       SiteName name = SiteIdentity.load(config, Clock.systemUTC()).name();
+      if (job.protectsRecords() || config.privacy() != null) {
+        return ofPrivate(name, config, trainer, job);
+      }
       return of(name, config.policy(), config.training(), trainer, job, WireLimits.DEFAULT);
     } catch (TaskRefusedException e) {
       throw new UserErrorException(
           UserErrorException.Kind.REFUSED, "this site would refuse the job: " + e.getMessage(), e);
+    }
+  }
+
+  private static UpdateExplanation ofPrivate(
+      SiteName site, SiteConfig config, LocalTrainer trainer, JobSpec job) {
+    PrivacyAccount account = PrivacyAccount.read(config);
+    String refusal =
+        TaskAdmission.checkPrivate(job, config.policy(), config.training(), trainer, account)
+            .refusal();
+    try {
+      PrivacyAccount.Terms terms =
+          TaskAdmission.privateTerms(
+              job, config.policy(), config.training(), () -> trainer.records(job), account);
+      return explained(
+          site,
+          config.training(),
+          new UpdateTerms(terms, WireLimits.DEFAULT),
+          refusal,
+          account.explain(terms));
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
     }
   }
 
@@ -158,12 +184,27 @@ public record UpdateExplanation(
       throw new TaskRefusedException(objection.get());
     }
     LocalPlan plan = trainer.plan(training.chosen(job));
-    UpdateTerms terms = new UpdateTerms(job, plan, limits);
+    return explained(
+        site,
+        training,
+        new UpdateTerms(job, plan, limits),
+        policy.objectionToSteps(plan.steps()).orElse(null),
+        null);
+  }
+
+  private static UpdateExplanation explained(
+      SiteName site,
+      SiteTraining training,
+      UpdateTerms terms,
+      String refusal,
+      List<String> privacy) {
+    JobSpec job = terms.job();
+    LocalPlan plan = terms.plan();
     UpdateEncoding encoding = job.update().encoding();
     return new UpdateExplanation(
         site.value(),
         job.name(),
-        policy.objectionToSteps(plan.steps()).orElse(null),
+        refusal,
         job.modelConfig().layout().trainableTensors().stream()
             .map(t -> new Tensor(t.name(), t.shape(), encoding.byteCount(t.size())))
             .toList(),
@@ -179,7 +220,8 @@ public record UpdateExplanation(
         job.trainingMetrics(),
         plan.evaluationExamples(),
         SITE_MESSAGES.stream().map(UpdateExplanation::explain).toList(),
-        STAYS_HOME);
+        STAYS_HOME,
+        privacy);
   }
 
   private static Message explain(Descriptor message) {
@@ -209,6 +251,12 @@ public record UpdateExplanation(
     if (refusal != null) {
       line(out, "\nNothing: this site refuses the job, because %s.\nIf it did not:", refusal);
     }
+    line(
+        out,
+        "\n%s",
+        privacy == null
+            ? "Not private: an update can betray the records that it was trained on."
+            : String.join("\n", privacy));
     line(out, "\nIn each round it takes part in, one update of %,d tensors:", tensors.size());
     int nameWidth = tensors.stream().mapToInt(tensor -> tensor.name().length()).max().orElse(0);
     String row = "  %-" + nameWidth + "s  %-14s %,14d bytes";
@@ -223,16 +271,25 @@ public record UpdateExplanation(
     line(out, "\nWith the update:");
     line(out, "  weight %,d, from %,d training examples here", weight, exampleCount);
     metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
-    String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
-    line(out, evaluation, evaluationExamples);
-    line(out, "on held-out data (bytes, tokens, whole texts or rows), and that count.");
-    line(
-        out,
-        "Of classes also: how many of these examples each class has, how often it was answered,");
-    line(
-        out,
-        "and with which probability, in %d steps. Of a number: the sums of labels and squares.",
-        AnswerSums.STEPS);
+    if (privacy != null) {
+      line(
+          out,
+          "\n"
+              + "For each evaluation: the sum of the losses of %,d held-out records, with noise,"
+              + " and that count.",
+          evaluationExamples);
+    } else {
+      String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
+      line(out, evaluation, evaluationExamples);
+      line(out, "on held-out data (bytes, tokens, whole texts or rows), and that count.");
+      line(
+          out,
+          "Of classes also: how many of these examples each class has, how often it was answered,");
+      line(
+          out,
+          "and with which probability, in %d steps. Of a number: the sums of labels and squares.",
+          AnswerSums.STEPS);
+    }
     line(out, "\nAll messages that this site sends, with their fields:");
     for (Message message : messages) {
       line(out, "  %s: %s", message.name(), String.join(", ", message.fields()));

@@ -19,8 +19,21 @@ import java.util.Map;
  * @param job as this site has chosen to do it
  * @param plan how much work it is on this site's data
  * @param chunkBytes length of a chunk of the update
+ * @param privacy the records of a private job; else null
  */
-record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes) {
+record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.Terms privacy) {
+  /** The terms of a private job: it counts records. */
+  UpdateTerms(PrivacyAccount.Terms privacy, WireLimits limits) {
+    this(
+        privacy.job(),
+        new LocalPlan(
+            Math.max(1, privacy.split().training().length),
+            privacy.job().local().steps(),
+            privacy.split().heldOut().length),
+        limits.chunkBytesFor(privacy.job().updateBytes()),
+        privacy);
+  }
+
   /**
    * The terms of a job.
    *
@@ -28,12 +41,18 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes) {
    *     limits}
    */
   UpdateTerms(JobSpec job, LocalPlan plan, WireLimits limits) {
-    this(job, plan, limits.chunkBytesFor(job.updateBytes()));
+    this(job, plan, limits.chunkBytesFor(job.updateBytes()), null);
   }
 
   /** What happens to an update on the way, one line a stage, in order. */
   List<String> transformations() {
     List<String> stages = new ArrayList<>(job.pipeline().describe());
+    if (privacy != null) {
+      stages.add(
+          0,
+          "private: in every step, secret batches, each record's gradient clipped, noise added; at"
+              + " the end each value is cut to max-abs");
+    }
     stages.add("max-abs: an update with a value beyond " + job.update().maxAbs() + " is not sent");
     job.update().encoding().rounding().ifPresent(stages::add);
     return stages;
@@ -56,6 +75,14 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes) {
       throw new IllegalStateException(
           "the trainer gave %s values but the layout has %s trainable ones"
               .formatted(update.delta().length, expected));
+    }
+    if (privacy
+        != null) { // A refusal would tell something of the update, and nothing would be charged.
+      float most = Math.nextDown(job.update().maxAbs().floatValue());
+      float[] values = update.delta();
+      for (int i = 0; i < values.length; i++) {
+        values[i] = Float.isNaN(values[i]) ? 0 : Math.max(-most, Math.min(most, values[i]));
+      }
     }
     float[] prepared;
     try {

@@ -29,10 +29,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -194,6 +196,7 @@ final class ActiveJobs {
   private final Map<String, Stores> examined = new HashMap<>();
   private final Map<String, Job> byId = new LinkedHashMap<>();
   private final Map<String, SpoolUploadStore> spools = new ConcurrentHashMap<>();
+  private final Set<SiteName> withoutPrivacy = new HashSet<>();
   private boolean settlePosted;
   private Optional<Runnable> turnTimer = Optional.empty();
 
@@ -417,8 +420,21 @@ final class ActiveJobs {
     watchTurn();
   }
 
+  /**
+   * Notes what a site's client can do, before it is {@link #connected}: a private job sees no
+   * other.
+   */
+  void protectsRecords(SiteName site, boolean can) {
+    boolean unusedChanged = can ? withoutPrivacy.remove(site) : withoutPrivacy.add(site);
+  }
+
   private void tell(ClientScheduler.Change change) {
-    Optional<JobRunner> runner = find(change.runId()).map(Job::runner);
+    Optional<JobRunner> runner =
+        find(change.runId())
+            .filter(
+                job ->
+                    !(withoutPrivacy.contains(change.site()) && job.row().spec().protectsRecords()))
+            .map(Job::runner);
     if (change.isSeen()) {
       runner.ifPresent(job -> job.siteConnected(change.site()));
     } else {

@@ -217,6 +217,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
       LOG.error("certificates: {}", what);
     }
     return new ProtocolException(
+        RefusalCode.REFUSAL_CODE_UNSPECIFIED,
         "the coordinator cannot use its register of certificates: its log says why");
   }
 

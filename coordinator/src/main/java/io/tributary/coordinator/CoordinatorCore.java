@@ -165,7 +165,7 @@ public final class CoordinatorCore {
 
   /** Hears one admitted connection of a site; a new one for each connection. */
   public WireListener listener(SiteName site) {
-    return sites.new Listener(site, ByteString.EMPTY);
+    return sites.new Listener(site, ByteString.EMPTY, true);
   }
 
   /**
@@ -173,7 +173,10 @@ public final class CoordinatorCore {
    * io.tributary.common.wire.ProtocolException}.
    */
   public CompletableFuture<WireListener> admit(Caller caller) {
-    return sites.admit(caller).thenApply(in -> sites.new Listener(caller.site(), caller.homeId()));
+    return sites
+        .admit(caller)
+        .thenApply(
+            in -> sites.new Listener(caller.site(), caller.homeId(), caller.protectsRecords()));
   }
 
   /** Where sites are seen, ejected and readmitted. */

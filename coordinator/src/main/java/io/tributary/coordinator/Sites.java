@@ -243,9 +243,11 @@ final class Sites {
   final class Listener implements WireListener {
     private final SiteName site;
     private final ByteString homeId;
+    private final boolean protectsRecords;
     private ReadingBudget.Share waiting; // set in opened, before anything else is called
 
-    Listener(SiteName site, ByteString homeId) {
+    Listener(SiteName site, ByteString homeId, boolean protectsRecords) {
+      this.protectsRecords = protectsRecords;
       this.site = site;
       this.homeId = homeId;
     }
@@ -254,7 +256,7 @@ final class Sites {
     public void opened(WireConnection connection) {
       waiting = reading.new Share(connection);
       LOG.info("site={} connected from {}", site, connection.remoteAddress());
-      owner.execute(() -> joined(site, homeId, connection));
+      owner.execute(() -> joined(site, homeId, protectsRecords, connection));
     }
 
     @Override
@@ -305,7 +307,8 @@ final class Sites {
     }
   }
 
-  private void joined(SiteName site, ByteString homeId, WireConnection connection) {
+  private void joined(
+      SiteName site, ByteString homeId, boolean protectsRecords, WireConnection connection) {
     if (connected.opened(site, homeId, connection)) {
       active.disconnected(site);
     }
@@ -316,6 +319,7 @@ final class Sites {
       if (active.count() == 0) { // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
       }
+      active.protectsRecords(site, protectsRecords);
       boolean trusted = violations.getOrDefault(site, 0) < MAX_VIOLATIONS;
       if (trusted) {
         active.connected(site);

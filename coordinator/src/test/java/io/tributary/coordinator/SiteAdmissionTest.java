@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.tributary.certs.CertificateAuthority;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.receipts.Ed25519ReceiptSigner;
+import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ChunkSource;
@@ -40,6 +45,8 @@ class SiteAdmissionTest {
   private static final ByteString HERE = ByteString.copyFromUtf8("the first's home");
   private static final ByteString THERE = ByteString.copyFromUtf8("the other's home");
 
+  private static ReceiptSigner signer; // one for all tests
+
   @TempDir Path home;
   private final Deque<Runnable> queue = new ArrayDeque<>();
   private final FakeTimer timer = new FakeTimer();
@@ -59,11 +66,21 @@ class SiteAdmissionTest {
                 timer,
                 queue::add,
                 Clock.systemUTC(),
-                null,
+                signer(),
                 moment -> {},
                 new Random(7)));
     core.start();
     drain();
+  }
+
+  private ReceiptSigner signer() {
+    if (signer == null) {
+      CertificateAuthority.local(home.resolve("pki"));
+      signer =
+          new Ed25519ReceiptSigner(
+              TlsMaterial.loadReceipts(home.resolve("pki"), Clock.systemUTC()));
+    }
+    return signer;
   }
 
   private void drain() {
@@ -88,7 +105,8 @@ class SiteAdmissionTest {
   }
 
   private CompletableFuture<WireListener> hello(ByteString homeId) {
-    CompletableFuture<WireListener> answer = core.admit(new Caller(NORTH, homeId, "10.0.0.2:9"));
+    CompletableFuture<WireListener> answer =
+        core.admit(new Caller(NORTH, homeId, "10.0.0.2:9", true));
     drain();
     return answer;
   }
@@ -274,5 +292,20 @@ class SiteAdmissionTest {
     public Executor executor() {
       return Runnable::run;
     }
+  }
+
+  @Test
+  void aPrivateJobDoesNotSeeAClientWithoutTheCapability() {
+    now(
+        core.jobs()
+            .submit(
+                JobSpec.fromYaml(
+                    "{name: j, rounds: 1, model: {preset: gpt-tiny, layers: 1}, round: {cohort: 2},"
+                        + " local: {learning-rate: 1, steps: 1}, privacy: {protect: record,"
+                        + " epsilon: 1, delta: 1.0e-5}}")));
+    open(core.admit(new Caller(NORTH, HERE, "10.0.0.2:9", false)));
+    assertThat(now(core.jobs().status()).sites()).isEmpty();
+    open(hello(HERE));
+    assertThat(now(core.jobs().status()).sites()).hasSize(1);
   }
 }

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       BenchTrainCommand.class,
       BenchTableCommand.class,
+      BenchPrivateCommand.class,
       BenchTrainerCommand.class,
       BenchSteadyCommand.class,
       BenchAttentionCommand.class,

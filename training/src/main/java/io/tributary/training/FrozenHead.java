@@ -2,6 +2,7 @@ package io.tributary.training;
 
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.LanguageModelEngine;
@@ -127,6 +128,19 @@ final class FrozenHead implements LanguageModelEngine {
       }
     }
     return loss;
+  }
+
+  /** What the encoder makes of the text in a batch of one. */
+  float[] features(TokenBatch one) {
+    return features.of(one, 0);
+  }
+
+  /** Clips and adds the gradient of a batch of one. */
+  void addClipped(float[] head, TokenBatch one, NoisySum sum) {
+    float[] slope = new float[classes];
+    double unusedLoss = ends.crossEntropy(logits(head, one), one, slope);
+    float[] x = features(one);
+    sum.addDense(weight, bias, sum.factor(NoisySum.denseSquares(x, slope)), x, slope);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.ComputeThreads;
@@ -115,28 +116,9 @@ public final class ParameterUpdate {
   double norm(float[] gradient) {
     double sum = 0;
     for (TensorSpec tensor : trained) {
-      sum += squareSum(gradient, (int) tensor.offset(), (int) tensor.end());
+      sum += NoisySum.squares(gradient, (int) tensor.offset(), (int) tensor.end());
     }
     return Math.sqrt(sum);
-  }
-
-  private static double squareSum(float[] values, int from, int to) {
-    // Four sums side by side: one would wait for each addition, and the order stays fixed.
-    double a = 0;
-    double b = 0;
-    double c = 0;
-    double d = 0;
-    int i = from;
-    for (; i + 3 < to; i += 4) {
-      a += (double) values[i] * values[i];
-      b += (double) values[i + 1] * values[i + 1];
-      c += (double) values[i + 2] * values[i + 2];
-      d += (double) values[i + 3] * values[i + 3];
-    }
-    for (; i < to; i++) {
-      a += (double) values[i] * values[i];
-    }
-    return (a + b) + (c + d);
   }
 
   private void adamW(

@@ -2,16 +2,20 @@ package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
+import io.tributary.training.examples.SingleTexts;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import java.util.function.ObjIntConsumer;
+import java.util.random.RandomGenerator;
 
 /**
  * Trains and evaluates models of the family on examples, whatever their objective: the loop over
@@ -188,16 +192,82 @@ public final class TrainingEngine implements AutoCloseable {
     return evaluator.evaluation();
   }
 
+  /** The model in use on one text at a time, until the engine's next task. */
+  public RecordModel byRecord(float[] base, SingleTexts texts) {
+    boolean headOnly = FrozenFeatures.serve(config);
+    float[] parameters = headOnly ? frozen().use(base) : base.clone();
+    LanguageModelEngine model = headOnly ? frozen : trainingEngine(1);
+    Layout layout = headOnly ? frozen.layout() : config.layout();
+    float[] gradient = new float[parameters.length];
+    TokenBatch one = TokenBatch.of(config, 1);
+    return new RecordModel() {
+      @Override
+      public Layout layout() {
+        return layout;
+      }
+
+      @Override
+      public float[] parameters() {
+        return parameters;
+      }
+
+      @Override
+      public void addGradient(int text, RandomGenerator random, NoisySum sum) {
+        texts.fill(
+            text,
+            false,
+            random,
+            one,
+            () -> {
+              if (headOnly) {
+                frozen.addClipped(parameters, one, sum);
+              } else {
+                double unusedLoss = model.lossAndGradient(parameters, one, gradient);
+                sum.addRecord(layout, gradient);
+              }
+            });
+      }
+
+      @Override
+      public double loss(int text, RandomGenerator random) {
+        AnswerEvaluator evaluator = new AnswerEvaluator(config, 1);
+        texts.fill(
+            text, true, random, one, () -> evaluator.add(model.logits(parameters, one), one));
+        return evaluator.evaluation().totalLoss() / evaluator.evaluation().targetCount();
+      }
+    };
+  }
+
+  /**
+   * Gives what the frozen encoder of the model in use makes of each example, with its class.
+   *
+   * @param progress called before each text that other threads encode
+   */
+  public void encode(
+      float[] base, Examples examples, Runnable progress, ObjIntConsumer<float[]> each) {
+    float[] unusedHead = head(base, examples, progress);
+    TokenBatch one = TokenBatch.of(config, 1);
+    for (int i = 0; i < examples.count(); i++) {
+      one.clear();
+      examples.fill(i, one, 0);
+      each.accept(frozen.features(one), one.target(0));
+    }
+  }
+
+  private FrozenHead frozen() {
+    if (frozen == null) {
+      frozen = new FrozenHead(config, new FrozenFeatures(config, featureBytes));
+    }
+    return frozen;
+  }
+
   /**
    * Takes up the frozen part of a model, and encodes texts ahead where there are threads for it.
    *
    * @return the trained part
    */
   private float[] head(float[] parameters, Examples examples, Runnable checkNotCancelled) {
-    if (frozen == null) {
-      frozen = new FrozenHead(config, new FrozenFeatures(config, featureBytes));
-    }
-    float[] head = frozen.use(parameters);
+    float[] head = frozen().use(parameters);
     if (encodingThreads > 1) {
       frozen.prepare(examples, encodingThreads, checkNotCancelled);
     }

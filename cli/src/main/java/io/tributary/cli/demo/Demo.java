@@ -53,17 +53,26 @@ abstract class Demo<R> {
 
   /** Runs it. */
   public final R run() throws IOException, InterruptedException {
+    return inDirectory(this::run);
+  }
+
+  /** Work that has all its files in one directory. */
+  interface Work<T> {
+    T in(Path directory) throws IOException, InterruptedException;
+  }
+
+  final <T> T inDirectory(Work<T> work) throws IOException, InterruptedException {
     if (options.home != null) {
       Path home = options.home.toAbsolutePath().normalize();
       requireEmpty(home);
-      return run(home);
+      return work.in(home);
     }
     if (options.keep) {
-      return run(Files.createTempDirectory("tributary-demo-"));
+      return work.in(Files.createTempDirectory("tributary-demo-"));
     }
     try (ScratchDirectory own = ScratchDirectory.create("demo")) {
       scratch = Optional.of(own);
-      return run(own.path());
+      return work.in(own.path());
     }
   }
 

@@ -5,6 +5,7 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.common.config.Kinds;
@@ -15,6 +16,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.simulation.FederationHome;
@@ -31,6 +33,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -154,6 +158,41 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
         lines,
         ill,
         (System.nanoTime() - startNanos) / 1e9);
+  }
+
+  /** Shows what private records cost the four hospitals. */
+  public PriceOfPrivacy price(double epsilon) throws IOException, InterruptedException {
+    var unusedChecked = PriceOfPrivacy.rules(epsilon);
+    return inDirectory(
+        directory -> {
+          DataSource reading = SiteConfig.read(examples.resolve("site.yaml")).data();
+          SortedMap<SiteName, SiteData> sites = new TreeMap<>();
+          for (Hospital hospital : HOSPITALS) {
+            Path file =
+                Files.write(
+                    Files.createDirectories(directory).resolve(hospital.file()),
+                    patients(hospital));
+            sites.put(
+                new SiteName(hospital.site()),
+                SiteData.read(Kinds.with(reading, "path", file.toString()), null));
+          }
+          JobSpec noisy = JobSpec.read(examples.resolve("private.yaml"));
+          JobSpec plain =
+              Kinds.with(JobSpec.read(examples.resolve("job.yaml")), "data", noisy.data());
+          say(
+              "Heart disease in four hospitals: examples/hearts/private.yaml, and job.yaml with the"
+                  + " same scaling.");
+          return PriceOfPrivacy.measure(
+              this,
+              epsilon,
+              options.seed == null ? plain : Kinds.with(plain, "seed", options.seed),
+              noisy,
+              sites,
+              "AUC",
+              Scores::auc,
+              0,
+              directory);
+        });
   }
 
   private byte[] patients(Hospital hospital) throws IOException, InterruptedException {

@@ -1,13 +1,22 @@
 package io.tributary.cli.demo;
 
+import static io.tributary.common.config.UserErrorException.failed;
+import static io.tributary.common.config.UserErrorException.usage;
+
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.StartingWeights;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
+import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.examples.spam.Mail;
@@ -18,6 +27,7 @@ import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
 import io.tributary.training.ResidentMemory;
+import io.tributary.training.TrainingEngine;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
 import io.tributary.training.pretrained.PretrainedModel;
@@ -27,12 +37,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * A pretrained encoder put to use across sites that differ as much as sites do: SpamAssassin's
@@ -60,8 +75,9 @@ public final class SpamDemo extends Demo<SpamResult> {
     this.options = options;
   }
 
-  @Override
-  SpamResult run(Path directory) throws IOException, InterruptedException {
+  private record Prepared(JobSpec job, FederationHome home, Path imported) {}
+
+  private Prepared prepare(Path directory) throws IOException, InterruptedException {
     LiveLine.show("fetches the mails, if they are not here yet, and reads them");
     mails = readMails();
     LiveLine.show("imports the encoder, makes certificates");
@@ -80,13 +96,114 @@ public final class SpamDemo extends Demo<SpamResult> {
             SpamSites.files(mails, tokenizer),
             LoopbackPort.free(),
             Clock.systemUTC());
+    return new Prepared(job, home, imported);
+  }
+
+  /**
+   * Shows what private records cost. Each mail is encoded once; the head is then a logistic
+   * regression on a table of these numbers.
+   */
+  public PriceOfPrivacy price(double epsilon) throws IOException, InterruptedException {
+    var unusedChecked = PriceOfPrivacy.rules(epsilon);
+    if (options.tune != SpamOptions.Tune.HEAD) {
+      throw usage(
+          "--epsilon goes with --tune head only: twelve runs of another kind would take days");
+    }
+    return inDirectory(
+        directory -> {
+          Prepared prepared = prepare(directory);
+          JobSpec job = prepared.job();
+          List<String> columns =
+              IntStream.range(0, ((TransformerConfig) job.modelConfig()).width())
+                  .mapToObj(i -> "x" + i)
+                  .toList();
+          long began = System.nanoTime();
+          SortedMap<SiteName, SiteData> sites = encoded(prepared, columns);
+          double seconds = (System.nanoTime() - began) / 1e9;
+          say(
+              "Each mail is encoded once, in %.0f s; all runs train a linear head on these"
+                  + " numbers.",
+              seconds);
+          JobSpec table =
+              JobSpec.fromYaml(
+                  "{name: spam, rounds: 1, model: {preset: logistic-regression}, local: {learning-rate: 1, steps: 1}, round: {cohort: 1}, data: {held-out-share: %s, label: {name: label, classes: %s}, features: %s}}"
+                      .formatted(
+                          job.data().heldOutShare(),
+                          job.data().classes(),
+                          columns.stream()
+                              .map("{name: %s, mean: 0, deviation: 1}"::formatted)
+                              .toList()));
+          JobSpec plain =
+              table
+                  .with(job.seed(), job.rounds(), job.round())
+                  .withLocal(job.local())
+                  .withUpdate(job.update())
+                  .withServer(job.server());
+          JobSpec noisy = JobSpec.read(distribution.resolve("jobs/spam-private.yaml"));
+          return PriceOfPrivacy.measure(
+              this,
+              epsilon,
+              plain,
+              plain
+                  .withLocal(noisy.local())
+                  .withServer(noisy.server())
+                  .withAggregation(noisy.aggregation()),
+              sites,
+              "Macro-F1",
+              Scores::macroF1,
+              seconds,
+              directory);
+        });
+  }
+
+  private SortedMap<SiteName, SiteData> encoded(Prepared prepared, List<String> columns)
+      throws IOException {
+    float[] weights = initialWeights(prepared.job(), prepared.imported());
+    int all = mails.values().stream().mapToInt(List::size).sum();
+    AtomicInteger done = new AtomicInteger();
+    Counted shown = new Counted();
+    LiveLine.show(shown);
+    SortedMap<SiteName, SiteData> sites = new TreeMap<>();
+    try (TrainingEngine engine =
+        new TrainingEngine(
+            1, Math.max(2, Math.min(MAX_HOSTS, Runtime.getRuntime().availableProcessors())))) {
+      for (String site : mails.keySet()) {
+        SiteConfig config = SiteConfig.read(prepared.home().siteConfig(site));
+        List<String> lines = new ArrayList<>(List.of(String.join(",", columns) + ",label"));
+        new ModelTrainer(engine, SiteData.read(config.data(), config.tokenizerPath()))
+            .encode(
+                prepared.job(),
+                weights,
+                () -> shown.at("encodes mail", done.incrementAndGet(), all),
+                (features, label) ->
+                    lines.add(
+                        Arrays.toString(features).replaceAll("[\\[\\] ]", "")
+                            + ","
+                            + prepared.job().data().classes().get(label)));
+        sites.put(
+            new SiteName(site),
+            SiteData.read(
+                DataSource.of(
+                    Files.write(prepared.home().siteDirectory(site).resolve("features.csv"), lines)
+                        .toString()),
+                null));
+      }
+    }
+    return sites;
+  }
+
+  @Override
+  SpamResult run(Path directory) throws IOException, InterruptedException {
+    Prepared prepared = prepare(directory);
+    JobSpec job = prepared.job();
+    FederationHome home = prepared.home();
     int cores = Runtime.getRuntime().availableProcessors();
     hosts = SpamSites.hosts(mails, Math.min(Math.min(MAX_HOSTS, cores), mails.size()));
     introduce(job, home);
     long startNanos = System.nanoTime();
     JobSummary summary = federate(home, "mail");
     double federationSeconds = (System.nanoTime() - startNanos) / 1e9;
-    float[] initial = initialWeights(job, imported);
+    float[] initial = initialWeights(job, prepared.imported());
     Counted shown = new Counted();
     LiveLine.show(shown);
     try (Comparison evaluator = new Comparison(job, home, cores, shown)) {

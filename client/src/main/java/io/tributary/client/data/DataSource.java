@@ -40,6 +40,7 @@ import java.util.regex.Pattern;
  * @param encoding of every file; default UTF-8
  * @param columns of a table: how the job's columns are written here, by the job's names
  * @param decimalComma of a table: whether one and a half is written 1,5
+ * @param person column or key: in a private job all rows with one value of it are one record
  */
 public record DataSource(
     String path,
@@ -51,7 +52,8 @@ public record DataSource(
     Boolean header,
     TextEncoding encoding,
     Map<String, Column> columns,
-    Boolean decimalComma) {
+    Boolean decimalComma,
+    String person) {
   private static final int MAX_TEXT_COLUMNS = 64;
   private static final int MAX_NAME_CHARS = 256;
   private static final int MAX_LABELS = 10_000;
@@ -123,6 +125,9 @@ public record DataSource(
     }
     if (format != null) {
       requireFit(format, text, label, labels, delimiter, header);
+      if (!format.hasColumns()) {
+        refuseUnused("person", person, format, "csv and json-lines");
+      }
     }
     if (text != null || (format != null && !format.hasColumns())) {
       String tables = "tables (data.format csv or json-lines, without data.text)";
@@ -146,7 +151,7 @@ public record DataSource(
       String delimiter,
       Boolean header,
       TextEncoding encoding) {
-    this(path, format, text, label, labels, delimiter, header, encoding, null, null);
+    this(path, format, text, label, labels, delimiter, header, encoding, null, null, null);
   }
 
   /** Whether what is there has columns, none of which is named as a text. */

@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.network.NumericExamples;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -103,14 +104,41 @@ public final class NumericTable {
     return new NumericExamples(features, classes == null ? numbers() : oneHot(classes));
   }
 
+  /** Each row is a record. */
+  public Records records() {
+    return new Records(
+        IntStream.range(0, count())
+            .mapToLong(row -> Records.name(Arrays.toString(features[row]) + labels.get(row)))
+            .toArray(),
+        false);
+  }
+
+  /** The rows for a private job: the answer of a label that does not fit is NaN. */
+  public NumericExamples everyRow(List<String> classes) {
+    float[][] answers = new float[count()][classes == null ? 1 : Math.max(1, classes.size())];
+    for (int i = 0; i < answers.length; i++) {
+      int place = classes == null ? -1 : classes.indexOf(labels.get(i));
+      if (place >= 0) {
+        answers[i][place] = 1;
+      } else {
+        Arrays.fill(answers[i], classes == null ? number(labels.get(i)) : Float.NaN);
+      }
+    }
+    return new NumericExamples(features, answers);
+  }
+
+  private static float number(String label) {
+    try {
+      return Float.parseFloat(label);
+    } catch (NumberFormatException e) {
+      return Float.NaN;
+    }
+  }
+
   private float[][] numbers() {
     float[][] answers = new float[labels.size()][1];
     for (int i = 0; i < answers.length; i++) {
-      try {
-        answers[i][0] = Float.parseFloat(labels.get(i));
-      } catch (NumberFormatException e) {
-        answers[i][0] = Float.NaN;
-      }
+      answers[i][0] = number(labels.get(i));
       if (!Float.isFinite(answers[i][0])) {
         LOG.warn("row {} has the label {}, which is no number", i + 1, labels.get(i));
         throw new IllegalArgumentException(

@@ -1,18 +1,23 @@
 package io.tributary.client.data;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.table.ScaledRows;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * What a site can train on: a table; or its texts as bytes, and as the tokens of the one tokenizer
@@ -29,8 +34,17 @@ public final class SiteData {
   private final int[] rows; // of the table; null for all
   private final Map<List<Object>, TableExamples> examples = new HashMap<>(); // guarded by this
 
-  private SiteData(TokenizedTexts bytes, String tokenizer, TokenizedTexts tokenized) {
-    this.bytes = bytes;
+  private final TextDataset dataset; // null for a table
+  private BitSet heldOut; // rows; null: each job draws them
+  private Records textRecords; // guarded by this, as the next
+  private TableRecords tableRecords;
+
+  /** A table as a private job reads it: every row has its place, usable or not. */
+  public record TableRecords(Table table, Records records, TableReading reading, ScaledRows rows) {}
+
+  private SiteData(TextDataset dataset, String tokenizer, TokenizedTexts tokenized) {
+    this.dataset = dataset;
+    this.bytes = asBytes(dataset);
     this.tokenizer = tokenizer;
     this.tokenized = tokenized;
     this.table = null;
@@ -40,6 +54,7 @@ public final class SiteData {
   /** Some rows of a table, or with null all. */
   public SiteData(Table table, int[] rows) {
     this.bytes = null;
+    this.dataset = null;
     this.tokenizer = TextModelConfig.BYTES;
     this.tokenized = null;
     this.table = table;
@@ -71,7 +86,8 @@ public final class SiteData {
               table,
               rows == null ? IntStream.range(0, table.rows()) : IntStream.of(rows),
               job,
-              oneClass));
+              oneClass,
+              heldOut));
       examples.get(key).reading().problems().forEach(findings);
     }
     return examples.get(key);
@@ -110,21 +126,66 @@ public final class SiteData {
 
   /** Texts as bytes alone. */
   public static SiteData of(TextDataset texts) {
-    return new SiteData(asBytes(texts), TextModelConfig.BYTES, null);
+    return new SiteData(texts, TextModelConfig.BYTES, null);
   }
 
   /** One text as bytes alone; never copied and never to be changed. */
   public static SiteData ofText(byte[] utf8) {
-    TextTokens tokens = TextTokens.ofBytes(utf8);
-    TextDataset.Text whole = new TextDataset.Text(null, 0, utf8.length);
-    return new SiteData(
-        new TokenizedTexts(tokens, TokenMarks.BYTES, List.of(whole)), TextModelConfig.BYTES, null);
+    return of(
+        new TextDataset(null, utf8, List.of(new TextDataset.Text(null, 0, utf8.length)), 0, null));
+  }
+
+  /** The same with each paragraph as a text, and so as a record. */
+  public static SiteData ofParagraphs(byte[] utf8) {
+    List<TextDataset.Text> texts = new ArrayList<>();
+    for (int start = 0, end = 1; end <= utf8.length; end++) {
+      if (end == utf8.length
+          || (end > 1 && utf8[end - 2] == '\n' && utf8[end - 1] == '\n' && utf8[end] != '\n')) {
+        texts.add(new TextDataset.Text(null, start, end));
+        start = end;
+      }
+    }
+    return of(new TextDataset(null, utf8, texts, 0, null));
+  }
+
+  /** The records of texts; those without a character come last. */
+  public synchronized Records textRecords() {
+    if (textRecords == null) {
+      textRecords = dataset.records();
+    }
+    return textRecords;
+  }
+
+  /** The records of a table; kept for the job's next tasks. */
+  public synchronized TableRecords tableRecords(TableConfig model) {
+    Table read = table.byRecord(model.features(), model.label());
+    if (tableRecords == null || tableRecords.table() != read) {
+      int[] all = rows == null ? IntStream.range(0, read.rows()).toArray() : rows;
+      TableReading reading =
+          new TableReading(read, IntStream.of(all), model.features(), model.label());
+      tableRecords =
+          new TableRecords(read, read.records(all), reading, reading.scaled(all, model.features()));
+    }
+    return tableRecords;
+  }
+
+  /**
+   * The same table, of which jobs without privacy hold out what a private one does: to compare the
+   * two.
+   */
+  public SiteData holdingOut(Records.Split split) {
+    SiteData same = new SiteData(table, rows);
+    same.heldOut = new BitSet();
+    Stream.of(split.heldOut())
+        .flatMapToInt(IntStream::of)
+        .forEach(row -> same.heldOut.set(rows == null ? row : rows[row]));
+    return same;
   }
 
   /** Texts as bytes and as a tokenizer's tokens; the tokenizer is not used after that. */
   static SiteData of(TextDataset texts, TextTokenizer tokenizer, long heapBytes) {
     TokenizedTexts tokenized = new TextEncoder(tokenizer, heapBytes).encode(texts);
-    return new SiteData(asBytes(texts), tokenizer.digest(), tokenized);
+    return new SiteData(texts, tokenizer.digest(), tokenized);
   }
 
   private static TokenizedTexts asBytes(TextDataset texts) {

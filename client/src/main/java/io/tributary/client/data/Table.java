@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.Label;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -12,18 +13,24 @@ import java.nio.file.Path;
 import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * The cells of a site's table, read once and without a job: every job, check and report then takes
@@ -52,6 +59,7 @@ public final class Table {
     private final DoubleSummaryStatistics numbers = new DoubleSummaryStatistics();
     private long gaps;
     private boolean complete = true;
+    private Set<String> known; // of a private job: the keys of the only spellings that are kept
 
     private Column(String name) {
       this.name = name;
@@ -113,6 +121,9 @@ public final class Table {
   private int heldBlocks;
   private int width; // the columns, and the line
   private int rows;
+  private long[] recordNames; // of a private job's rows
+  private List<Object> lastColumns; // guarded by this
+  private Table lastByRecord;
 
   private Table(DataSource source, DataLimits limits) {
     this.source = source;
@@ -133,7 +144,77 @@ public final class Table {
     return table;
   }
 
-  private Rows.Sink<String[]> begin(List<String> names) {
+  /**
+   * Reads the files again for a private job. Which spellings are kept then follows from the job and
+   * the site's file: as the first ones of a column, they would let one row change how others are
+   * read.
+   */
+  synchronized Table byRecord(List<Feature> features, Label label) {
+    if (List.of(features, label).equals(lastColumns)) {
+      return lastByRecord;
+    }
+    lastColumns = null;
+    lastByRecord = null;
+    Map<String, Set<String>> known = new TreeMap<>();
+    for (int f = 0; f <= features.size(); f++) {
+      Feature feature = f < features.size() ? features.get(f) : label.column();
+      DataSource.Column here = source.column(feature.name(), f == features.size());
+      Stream.of(feature.values(), here.values().keySet(), here.gaps())
+          .filter(Objects::nonNull)
+          .flatMap(Collection::stream)
+          .map(Table::key)
+          .forEach(known.computeIfAbsent(here.name(), name -> new HashSet<>())::add);
+    }
+    Table table = new Table(source, limits);
+    LongStream.Builder hashes = LongStream.builder();
+    Rows.ofTable(
+        source,
+        limits,
+        found -> {
+          List<String> names = new ArrayList<>(found);
+          if (source.completed().format()
+              == DataFormat.JSON_LINES) { // whether any line has a key is content
+            known.keySet().stream().filter(name -> !found.contains(name)).forEach(names::add);
+          }
+          Rows.Sink<String[]> sink = table.begin(names);
+          table.columns.forEach(column -> column.known = known.getOrDefault(column.name, Set.of()));
+          int[] naming =
+              source.person() != null
+                  ? new int[] {found.indexOf(source.person())}
+                  : IntStream.range(0, found.size())
+                      .boxed()
+                      .sorted(Comparator.comparing(found::get))
+                      .mapToInt(c -> c)
+                      .toArray();
+          return (file, line, cells) -> {
+            StringBuilder record = new StringBuilder();
+            for (int c : naming) {
+              if (!cells[c].isBlank()) {
+                record.append(found.get(c)).append('\0').append(cells[c].strip()).append('\0');
+              }
+            }
+            hashes.add(Records.name(record.toString()));
+            String[] all = Arrays.copyOf(cells, names.size());
+            Arrays.fill(all, cells.length, all.length, "");
+            sink.row(file, line, all);
+          };
+        });
+    table.recordNames = hashes.build().toArray();
+    lastColumns = List.of(features, label);
+    lastByRecord = table;
+    return table;
+  }
+
+  /** The records of some rows of a table that was read {@link #byRecord}. */
+  Records records(int[] some) {
+    return new Records(
+        IntStream.of(some).mapToLong(row -> recordNames[row]).toArray(), source.person() != null);
+  }
+
+  private Rows.Sink<String[]> begin(List<String> names) throws IOException {
+    if (source.person() != null) {
+      int unusedThere = Rows.column(names, source.person(), "data.person");
+    }
     names.forEach(name -> columns.add(new Column(name)));
     width = names.size() + 1;
     heldBlocks = (int) (limits.room() / BLOCK_ROWS / width / Integer.BYTES);
@@ -174,7 +255,11 @@ public final class Table {
       boolean gap = Float.isNaN(number) && isGap(text);
       // Half of the room is for words alone: a message can then quote one among many numbers.
       int room = Math.min(2 * MAX_WORDS, MAX_ALL_WORDS / width) / (Float.isNaN(number) ? 1 : 2);
-      if (!gap && (column.spellings.size() >= room || text.length() > Feature.MAX_CHARACTERS)) {
+      boolean wanted =
+          column.known == null
+              ? column.spellings.size() < room
+              : !column.known.isEmpty() && column.known.contains(key(text));
+      if (!gap && (!wanted || text.length() > Feature.MAX_CHARACTERS)) {
         column.complete = false;
         return unspelled(number);
       }

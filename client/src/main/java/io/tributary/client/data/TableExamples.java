@@ -40,8 +40,9 @@ public final class TableExamples {
    * Reads some rows of a table for a job.
    *
    * @param oneClass whether rows of one class only may serve
+   * @param dictated which rows are held out; null for a draw
    */
-  TableExamples(Table table, IntStream rows, JobSpec job, boolean oneClass) {
+  TableExamples(Table table, IntStream rows, JobSpec job, boolean oneClass, BitSet dictated) {
     TableConfig stated = (TableConfig) job.modelConfig();
     reading = new TableReading(table, rows, stated.features(), stated.label());
     int[] usable = reading.usable();
@@ -75,6 +76,9 @@ public final class TableExamples {
       held.clear(); // chance has left nothing to train on
     }
     lowest.values().forEach(held::set); // the report on a single row would be that row's label
+    for (int i = 0; dictated != null && i < usable.length; i++) {
+      held.set(i, dictated.get(usable[i]));
+    }
     heldOut = held.stream().map(i -> usable[i]).toArray();
     training =
         IntStream.range(0, usable.length).filter(i -> !held.get(i)).map(i -> usable[i]).toArray();

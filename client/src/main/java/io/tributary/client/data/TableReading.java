@@ -440,6 +440,11 @@ public final class TableReading {
         .toList();
   }
 
+  /** The job's names of the columns that the table lacks. */
+  public List<String> missingColumns() {
+    return check().missingColumns();
+  }
+
   /** What a coordinator may hear of it: the job's own names, and counts. */
   SiteCheck check() {
     List<String> missing = new ArrayList<>();

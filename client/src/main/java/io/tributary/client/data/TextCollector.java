@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Gathers texts into a {@link TextDataset}, whatever shape they come in: checks each, maps its
@@ -44,6 +45,8 @@ final class TextCollector {
   private int count;
   private int rows;
   private int emptyTexts;
+  private final List<Long> persons = new ArrayList<>();
+  private final List<Long> personsOfEmpty = new ArrayList<>();
 
   TextCollector(DataSource source, DataLimits limits, DataProblems problems) {
     this.source = source;
@@ -92,13 +95,17 @@ final class TextCollector {
    *
    * @param line its first
    * @param ownLabel as this site calls it; null if texts have none
+   * @param person null without {@code data.person}
    */
-  void addRow(Path file, long line, String text, String ownLabel) {
+  void addRow(Path file, long line, String text, String ownLabel, String person) {
     countRow();
     String label = ownLabel == null ? null : ownLabel.strip();
     String problem = label == null ? null : problemOfLabel(label);
     if (problem == null && text.isBlank()) {
       countEmpty();
+      if (person != null) {
+        personsOfEmpty.add(Records.name(person.strip()));
+      }
       return;
     }
     if (problem == null && text.indexOf('\0') >= 0) {
@@ -109,6 +116,8 @@ final class TextCollector {
     }
     if (problem != null) {
       problems.unreadable(file, line, problem);
+    } else if (person != null) {
+      persons.add(Records.name(person.strip()));
     }
   }
 
@@ -281,7 +290,15 @@ final class TextCollector {
     return texts.isEmpty()
         ? null
         : new TextDataset(
-            source.location(), count == bytes.length ? bytes : Arrays.copyOf(bytes, count), texts);
+            source.location(),
+            count == bytes.length ? bytes : Arrays.copyOf(bytes, count),
+            texts,
+            emptyTexts,
+            source.person() == null
+                ? null
+                : Stream.concat(persons.stream(), personsOfEmpty.stream())
+                    .mapToLong(name -> name)
+                    .toArray());
   }
 
   /** Rows or files, empty and bad ones too. */

@@ -1,7 +1,9 @@
 package io.tributary.client.data;
 
 import io.tributary.common.config.UserErrorException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
@@ -20,6 +22,8 @@ public final class TextDataset {
   private final Path source;
   private final byte[] bytes;
   private final List<Text> texts;
+  private final int emptyTexts;
+  private final long[] persons; // of the texts, then of the empty ones; null without data.person
 
   /**
    * One text.
@@ -30,7 +34,9 @@ public final class TextDataset {
    */
   record Text(String label, int start, int end) {}
 
-  TextDataset(Path source, byte[] bytes, List<Text> texts) {
+  TextDataset(Path source, byte[] bytes, List<Text> texts, int emptyTexts, long[] persons) {
+    this.emptyTexts = emptyTexts;
+    this.persons = persons;
     this.source = source;
     this.bytes = bytes;
     this.texts = List.copyOf(texts);
@@ -47,6 +53,27 @@ public final class TextDataset {
    */
   public static TextDataset read(Path path) {
     return DataReader.read(DataSource.ofTexts(path), DataLimits.standard()).sound();
+  }
+
+  /** An empty text keeps its place, behind the others. */
+  Records records() {
+    if (persons != null) {
+      return new Records(persons, true);
+    }
+    long[] names =
+        texts.stream()
+            .mapToLong(
+                text ->
+                    Records.name(
+                        text.label()
+                            + "\0"
+                            + new String(
+                                bytes,
+                                text.start(),
+                                text.end() - text.start(),
+                                StandardCharsets.UTF_8)))
+            .toArray();
+    return new Records(Arrays.copyOf(names, names.length + emptyTexts), false);
   }
 
   /** Where the texts were read. */

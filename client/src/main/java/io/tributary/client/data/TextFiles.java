@@ -43,7 +43,9 @@ final class TextFiles {
       case CSV -> rows.csv(file, this::columns);
       case JSON_LINES ->
           rows.jsonLines(
-              file, (in, line, values) -> into.addRow(in, line, text(values), label(values)));
+              file,
+              (in, line, values) ->
+                  into.addRow(in, line, text(values), label(values), person(values)));
     }
   }
 
@@ -69,12 +71,14 @@ final class TextFiles {
       text.add(Rows.column(names, name, "data.text"));
     }
     int label = source.label() == null ? -1 : Rows.column(names, source.label(), "data.label");
+    int person = source.person() == null ? -1 : Rows.column(names, source.person(), "data.person");
     return (file, line, cells) ->
         into.addRow(
             file,
             line,
             joined(text.stream().map(at -> cells[at])),
-            label < 0 ? null : cells[label]);
+            label < 0 ? null : cells[label],
+            person < 0 ? null : cells[person]);
   }
 
   private static String joined(Stream<String> parts) {
@@ -96,6 +100,14 @@ final class TextFiles {
       }
     }
     return joined(parts.stream());
+  }
+
+  private String person(Map<String, Rows.Value> values) throws BadTextException {
+    if (source.person() != null && !values.containsKey(source.person())) {
+      throw new BadTextException(
+          "the object has no key " + source.person() + ", which data.person names");
+    }
+    return source.person() == null ? null : String.valueOf(values.get(source.person()).text());
   }
 
   /** A label may be a number or a truth value, taken as it is written. */

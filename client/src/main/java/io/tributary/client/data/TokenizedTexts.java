@@ -1,6 +1,8 @@
 package io.tributary.client.data;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.training.examples.LabelledTexts;
+import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
 import java.util.List;
@@ -72,5 +74,21 @@ public final class TokenizedTexts {
       }
     }
     return labelled;
+  }
+
+  /** The texts one by one; those from {@link #count} on are empty. */
+  public SingleTexts single(JobSpec job) {
+    List<String> classes = job.data().classes();
+    return new SingleTexts(
+        job,
+        tokens,
+        marks,
+        index -> {
+          TextDataset.Text text = index < count() ? text(index) : new TextDataset.Text(null, 0, 0);
+          return new SingleTexts.Text(
+              text.start(),
+              text.end(),
+              classes == null || text.label() == null ? -1 : classes.indexOf(text.label()));
+        });
   }
 }

@@ -60,6 +60,20 @@ public interface LocalTrainer extends AutoCloseable {
   }
 
   /**
+   * The newest data, record by record. For a job with {@code privacy.protect: record} this is
+   * called in place of all methods above. Loads no numerical engine; a task of another job may run
+   * meanwhile.
+   *
+   * @throws TaskRefusedException for what the job and the site's file say, never for what a record
+   *     holds
+   */
+  default PrivateData records(JobSpec job) {
+    throw new TaskRefusedException(
+        "this site's trainer cannot protect records: nobody here can check the gradients of another"
+            + " process or program. Use a model of Tributary's, or a DL4J or SameDiff network");
+  }
+
+  /**
    * Adds to the directory of a job's finished model what only this site has, such as a tokenizer.
    */
   default void equip(JobSpec job, Path directory) throws IOException {}

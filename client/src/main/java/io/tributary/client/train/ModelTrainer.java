@@ -1,9 +1,11 @@
 package io.tributary.client.train;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.TokenizedTexts;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
@@ -17,12 +19,15 @@ import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.Examples;
+import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +36,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +62,7 @@ public final class ModelTrainer implements LocalTrainer {
   private static final long DATA_WAIT_MILLIS = 1_000;
 
   private static final int MAX_REFUSED_JOBS = 16;
+  private static final int NAMED_RECORDS = 20;
 
   private final TrainingEngine engine;
   private final boolean ownsEngine;
@@ -135,6 +143,75 @@ public final class ModelTrainer implements LocalTrainer {
     LocalPlan plan = plan(job, newest);
     policy.accept(plan);
     return table == null ? new SiteCheck(plan.exampleCount(), null) : table;
+  }
+
+  @Override
+  public synchronized PrivateData records(JobSpec job) {
+    lookForChanges();
+    SiteData site = (candidate == null ? data : candidate).get(0);
+    if (job.modelConfig() instanceof TableConfig table) {
+      if (!site.holdsTable()) {
+        throw new TaskRefusedException(TaskExamples.NO_TABLE);
+      }
+      SiteData.TableRecords read = site.tableRecords(table);
+      return new PrivateData(
+          read.records(),
+          read.reading().missingColumns(),
+          () ->
+              unusable(
+                  "rows",
+                  IntStream.range(0, read.rows().count())
+                      .filter(row -> Arrays.binarySearch(read.reading().usable(), row) < 0)),
+          (weights, work) ->
+              work.accept(
+                  new TableEngine(table, weights)
+                      .byRecord(read.rows(), job.local().classWeights())));
+    }
+    TokenizedTexts all = TaskExamples.tokenized(job, site);
+    try {
+      SingleTexts texts = all.single(job);
+      return new PrivateData(
+          site.textRecords(),
+          List.of(),
+          () ->
+              unusable(
+                  "texts", IntStream.range(0, all.count()).filter(text -> !texts.isUsable(text))),
+          (weights, work) ->
+              work.accept(engine.use(job.model().textConfig()).byRecord(weights, texts)));
+    } catch (IllegalArgumentException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
+  }
+
+  static List<DataProblem> unusable(String what, IntStream places) {
+    int[] all = places.toArray();
+    return all.length == 0
+        ? List.of()
+        : List.of(
+            new DataProblem(
+                DataProblem.Severity.WARNING,
+                null,
+                null,
+                "%d %s are of no use to this job: they keep their place and teach nothing. The first, counted from 1: %s"
+                    .formatted(
+                        all.length,
+                        what,
+                        IntStream.of(all)
+                            .limit(NAMED_RECORDS)
+                            .mapToObj(place -> place + 1)
+                            .toList())));
+  }
+
+  /**
+   * Gives what the job's frozen encoder makes of each text, with its class: see {@link
+   * TrainingEngine#encode}.
+   */
+  public void encode(
+      JobSpec job, float[] weights, Runnable progress, ObjIntConsumer<float[]> each) {
+    ExampleSource examples = examples(job, data);
+    for (Examples part : List.of(examples.training(0, 0), examples.heldOut())) {
+      engine.use(job.model().textConfig()).encode(weights, part, progress, each);
+    }
   }
 
   @Override

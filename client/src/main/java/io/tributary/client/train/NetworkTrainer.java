@@ -1,6 +1,7 @@
 package io.tributary.client.train;
 
 import io.tributary.client.data.NumericTable;
+import io.tributary.client.data.Records;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.tensor.Layout;
@@ -12,7 +13,13 @@ import io.tributary.training.network.NetworkExamples;
 import io.tributary.training.network.NetworkKind;
 import io.tributary.training.network.NetworkProgram;
 import io.tributary.training.network.NetworkTask;
+import io.tributary.training.network.NumericExamples;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Trains a DL4J network or a SameDiff graph that a file on this site's disk describes, for jobs
@@ -37,6 +44,7 @@ public final class NetworkTrainer implements LocalTrainer {
   private final ProgramFile file;
   private final NetworkProgram program;
   private final JobExamples data;
+  private final NumericTable table; // null for a user's own examples
   private final int threads;
 
   /**
@@ -46,7 +54,7 @@ public final class NetworkTrainer implements LocalTrainer {
    * @param examples such as {@code NetworkExamples.ofDataSets(() -> iterator)}
    */
   public NetworkTrainer(ProgramFile file, NetworkKind kind, NetworkExamples examples) {
-    this(file, kind, job -> examples, Runtime.getRuntime().availableProcessors());
+    this(file, kind, job -> examples, null, Runtime.getRuntime().availableProcessors());
   }
 
   /**
@@ -55,10 +63,12 @@ public final class NetworkTrainer implements LocalTrainer {
    * @param threads of the maths library; another number gives other bits
    */
   public NetworkTrainer(ProgramFile file, NetworkKind kind, NumericTable table, int threads) {
-    this(file, kind, job -> table.examples(job.data().classes()), threads);
+    this(file, kind, job -> table.examples(job.data().classes()), table, threads);
   }
 
-  private NetworkTrainer(ProgramFile file, NetworkKind kind, JobExamples data, int threads) {
+  private NetworkTrainer(
+      ProgramFile file, NetworkKind kind, JobExamples data, NumericTable table, int threads) {
+    this.table = table;
     this.threads = threads;
     this.file = file;
     this.program = new NetworkProgram(kind, file::bytes);
@@ -66,12 +76,53 @@ public final class NetworkTrainer implements LocalTrainer {
   }
 
   @Override
-  public LocalPlan plan(JobSpec job) {
+  public PrivateData records(JobSpec job) {
+    requireProgram(job);
+    file.requireUnchanged();
+    try { // DL4J's name of the layer, and SameDiff's of the operation
+      if (Pattern.compile("BatchNormalization|batchnorm|fused_batch_norm")
+          .matcher(new String(file.bytes(), StandardCharsets.ISO_8859_1))
+          .find()) {
+        throw new TaskRefusedException(
+            "the network has batch normalization, which mixes the records of a batch: take it out,"
+                + " or use layer normalization");
+      }
+    } catch (IOException e) {
+      throw new TaskRefusedException("the network's file cannot be read", e);
+    }
+    NetworkExamples examples = table == null ? data.of(job) : table.everyRow(job.data().classes());
+    return new PrivateData(
+        table == null
+            ? new Records(
+                IntStream.range(0, examples.count()).mapToLong(examples::contentHash).toArray(),
+                false)
+            : table.records(),
+        List.of(),
+        () ->
+            ModelTrainer.unusable(
+                "rows",
+                IntStream.range(0, examples.count())
+                    .filter(
+                        row ->
+                            examples instanceof NumericExamples rows
+                                && Float.isNaN(rows.answers(row)[0]))),
+        (weights, work) -> {
+          ComputeThreads.use(threads);
+          new NetworkTask(program, job.modelConfig().layout(), examples).byRecord(weights, work);
+        });
+  }
+
+  private void requireProgram(JobSpec job) {
     if (!(job.modelConfig() instanceof ExternalConfig external)
         || !external.program().equals(file.digest())) {
       throw new TaskRefusedException(
           "this trainer computes the program " + file.digest() + " and no other model");
     }
+  }
+
+  @Override
+  public LocalPlan plan(JobSpec job) {
+    requireProgram(job);
     if (job.local().proximalMu() > 0) {
       throw new TaskRefusedException(
           ("local.proximal-mu is %s but this site's network trains without a proximal term: leave"

@@ -41,19 +41,8 @@ final class TaskExamples {
    * @throws TaskRefusedException if the data cannot serve the job
    */
   static SplitExamples of(JobSpec job, SiteData data) {
-    if (job.objective() == Objective.CUSTOM) {
-      throw new TaskRefusedException(
-          "the job's model is an external network but this site has a trainer for models of the"
-              + " family only: the site must name a trainer for model.external.program in its own"
-              + " file");
-    }
-    if (data.holdsTable()) {
-      throw new TaskRefusedException(
-          "the job reads texts but this site's data is a table: data.text is missing in the site's"
-              + " file, which names the column with the text");
-    }
+    TokenizedTexts texts = tokenized(job, data);
     TextModelConfig model = job.model().textConfig();
-    TokenizedTexts texts = tokenized(model, data);
     if (job.objective() != Objective.CLASSIFICATION && texts.tokens().length() < 2) {
       throw new TaskRefusedException("this site's text is too short to predict anything in it");
     }
@@ -93,7 +82,20 @@ final class TaskExamples {
         problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
   }
 
-  private static TokenizedTexts tokenized(TextModelConfig model, SiteData data) {
+  /** The texts as the job's model reads them; refuses for nothing that they hold. */
+  static TokenizedTexts tokenized(JobSpec job, SiteData data) {
+    if (job.objective() == Objective.CUSTOM) {
+      throw new TaskRefusedException(
+          "the job's model is an external network but this site has a trainer for models of the"
+              + " family only: the site must name a trainer for model.external.program in its own"
+              + " file");
+    }
+    if (data.holdsTable()) {
+      throw new TaskRefusedException(
+          "the job reads texts but this site's data is a table: data.text is missing in the site's"
+              + " file, which names the column with the text");
+    }
+    TextModelConfig model = job.model().textConfig();
     TokenizedTexts texts = data.by(model.tokenizer()).orElse(null);
     if (texts == null) {
       throw new TaskRefusedException(

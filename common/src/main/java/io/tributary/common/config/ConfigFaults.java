@@ -257,11 +257,11 @@ final class ConfigFaults {
   private UserErrorException fault(Optional<Position> position, String what, Throwable cause) {
     StringBuilder message = new StringBuilder(source);
     position.ifPresent(at -> message.append(" line ").append(at.line + 1));
-    message.append(": ").append(OneLine.of(what, MAX_MESSAGE_CHARACTERS));
+    message.append(": ").append(OneLine.of(withoutPassword(what), MAX_MESSAGE_CHARACTERS));
     if (yaml != null && position.isPresent()) {
       Position at = position.get();
       int from = Math.max(0, at.column - MAX_LINE_CHARACTERS / 2);
-      String line = line(at.line);
+      String line = withoutPassword(line(at.line));
       String shown = OneLine.of(line.substring(Math.min(from, line.length())), MAX_LINE_CHARACTERS);
       String number = "  " + (at.line + 1);
       message.append('\n').append(number).append(" | ").append(shown);
@@ -269,6 +269,13 @@ final class ConfigFaults {
       message.append(" ".repeat(at.column - from)).append('^');
     }
     return new UserErrorException(UserErrorException.Kind.USAGE, message.toString(), cause);
+  }
+
+  /** That of a proxy, as {@code USER:PASSWORD@HOST}; the columns stay. */
+  private static String withoutPassword(String text) {
+    return Pattern.compile("(?<=\\w:)(?!//)\\S{1,200}(?=@)")
+        .matcher(text)
+        .replaceAll(password -> "*".repeat(password.group().length()));
   }
 
   private static boolean isEmpty(JsonNode value) {

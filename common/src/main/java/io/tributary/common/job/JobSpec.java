@@ -44,6 +44,7 @@ import java.util.regex.Pattern;
  * @param keep which round's model is the finished one; default: the last
  * @param stopAfter rounds without a better held-out loss after which the job ends; default: all
  *     rounds are played
+ * @param privacy what is promised of each record; default: nothing
  */
 public record JobSpec(
     String name,
@@ -58,7 +59,8 @@ public record JobSpec(
     AggregationRules aggregation,
     ServerRules server,
     Keep keep,
-    Integer stopAfter) {
+    Integer stopAfter,
+    PrivacyRules privacy) {
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
@@ -118,6 +120,7 @@ public record JobSpec(
         aggregation,
         server,
         null,
+        null,
         null);
   }
 
@@ -168,6 +171,9 @@ public record JobSpec(
     }
     Checks.required("local", local);
     requireClasses(local.classWeights(), data);
+    if (privacy != null) {
+      privacy.requireFit(config, local, keep, stopAfter);
+    }
     Checks.required("round", round);
     update = update == null ? UpdateRules.DEFAULT : update;
     aggregation = aggregation == null ? AggregationRules.DEFAULT : aggregation;
@@ -268,7 +274,8 @@ public record JobSpec(
         aggregation,
         server,
         keep,
-        stopAfter);
+        stopAfter,
+        privacy);
   }
 
   /** The same job with other local training. */
@@ -301,6 +308,11 @@ public record JobSpec(
     return aggregation.forCohort(round.cohort());
   }
 
+  /** Whether sites clip, add noise and keep account. */
+  public boolean protectsRecords() {
+    return privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
+  }
+
   /** Length of an update. */
   public long updateBytes() {
     return update.encoding().byteCount(modelConfig().layout().trainableCount());
@@ -313,6 +325,9 @@ public record JobSpec(
 
   /** The metrics that a site may send with its update: declared, explained and sent from here. */
   public List<String> trainingMetrics() {
+    if (protectsRecords()) {
+      return List.of();
+    }
     return objective == Objective.CLASSIFICATION && data.features() == null
         ? CLASSIFICATION_METRICS
         : TRAINING_METRICS;

@@ -1,6 +1,7 @@
 package io.tributary.common.random;
 
 import java.nio.charset.StandardCharsets;
+import java.util.random.RandomGenerator;
 
 /**
  * A counter-based random generator: value {@code n} of a stream is a pure function of (seed,
@@ -17,7 +18,7 @@ import java.nio.charset.StandardCharsets;
  *
  * <p>Not thread-safe: the counter is the only mutable state.
  */
-public final class CounterRandom {
+public final class CounterRandom implements RandomGenerator {
   private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
   private static final long STREAM_FACTOR = 0xD1342543DE82EF95L;
 
@@ -64,11 +65,13 @@ public final class CounterRandom {
   }
 
   /** The next 64 uniform bits. */
+  @Override
   public long nextLong() {
     return mix(start + ++counter * GOLDEN_GAMMA);
   }
 
   /** The next uniform value in [0, 1), a multiple of 2^-53. */
+  @Override
   public double nextDouble() {
     return (nextLong() >>> 11) * 0x1.0p-53;
   }
@@ -78,6 +81,7 @@ public final class CounterRandom {
    *
    * @param bound at least 1
    */
+  @Override
   public int nextInt(int bound) {
     if (bound < 1) {
       throw new IllegalArgumentException("bound is " + bound + ": it must be at least 1");
@@ -99,6 +103,7 @@ public final class CounterRandom {
    * The next standard normal value, by Box and Muller's transform in {@link StrictMath}, whose bits
    * are fixed by its definition.
    */
+  @Override
   public double nextGaussian() {
     if (hasSpareGaussian) {
       hasSpareGaussian = false;
@@ -113,8 +118,12 @@ public final class CounterRandom {
 
   /** Shuffles in place (Fisher and Yates): every order is equally likely. */
   public void shuffle(int[] values) {
+    shuffle(this, values);
+  }
+
+  private static void shuffle(RandomGenerator random, int[] values) {
     for (int i = values.length - 1; i > 0; i--) {
-      int j = nextInt(i + 1);
+      int j = random.nextInt(i + 1);
       int swapped = values[i];
       values[i] = values[j];
       values[j] = swapped;
@@ -123,11 +132,16 @@ public final class CounterRandom {
 
   /** A random order of 0 .. size - 1. */
   public int[] permutation(int size) {
+    return permutation(this, size);
+  }
+
+  /** The same from any source. */
+  public static int[] permutation(RandomGenerator random, int size) {
     int[] order = new int[size];
     for (int i = 0; i < size; i++) {
       order[i] = i;
     }
-    shuffle(order);
+    shuffle(random, order);
     return order;
   }
 

@@ -51,6 +51,8 @@ public enum CrashMoment {
   MODEL_RECEIVED,
   /** Training is done; the update is in memory only. */
   UPDATE_TRAINED,
+  /** A private release has its line in the spend file; an update's entry is only prepared. */
+  SPEND_RECORDED,
   /** The update and its outbox entry are durable; nothing has left. */
   OUTBOX_WRITTEN,
   /** The upload was offered. */

@@ -1,5 +1,7 @@
 package io.tributary.common.store;
 
+import static io.tributary.common.config.UserErrorException.refused;
+
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import java.io.IOException;
@@ -8,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
@@ -52,6 +55,7 @@ public final class HomeLock implements AutoCloseable {
    *     cannot be created or written
    */
   public static HomeLock acquire(Path home) {
+    requireOwner(home);
     Path real;
     try {
       DurableFiles.createOwnerOnlyDirectories(home);
@@ -70,6 +74,27 @@ public final class HomeLock implements AutoCloseable {
     } catch (RuntimeException e) {
       HELD.remove(real);
       throw e;
+    }
+  }
+
+  /**
+   * Refuses root in a directory whose lock another user has made: that user could not read what
+   * root writes.
+   */
+  public static void requireOwner(Path directory) {
+    try {
+      Path lock = directory.resolve(FILE_NAME);
+      String owner =
+          "root".equals(System.getProperty("user.name")) && Files.exists(lock)
+              ? Files.getOwner(lock).getName()
+              : "root";
+      if (!owner.equals("root")) {
+        throw refused(
+            "%s belongs to user %s, who could not read what root writes there: put `runuser -u %2$s --` before this command"
+                .formatted(directory, owner));
+      }
+    } catch (IOException e) {
+      throw unusable(directory, e);
     }
   }
 

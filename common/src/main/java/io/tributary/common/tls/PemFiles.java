@@ -113,7 +113,7 @@ public final class PemFiles {
       throw failed(
           file
               + " is missing: check the path; `tributary certs init` and `certs issue` make"
-              + " certificates",
+              + " certificates, and a site gets its own by `client join` with a new invitation",
           e);
     } catch (IOException e) {
       throw failed(file + " cannot be read (" + e + "): check its permissions", e);

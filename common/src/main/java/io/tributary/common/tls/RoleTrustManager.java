@@ -71,8 +71,8 @@ final class RoleTrustManager extends X509ExtendedTrustManager {
       if (!fingerprint.test(Certificates.fingerprint(last))) {
         throw new PeerRefusedException(
             Reason.OTHER_AUTHORITY,
-            "is not under the root that the invitation names: this is another server, or a proxy"
-                + " that opens TLS. The secret was not sent");
+            "is not under the root that the invitation names: the line is mistyped, or this is"
+                + " another server, or a proxy that opens TLS. The secret was not sent");
       }
       return Root.of(last);
     };

@@ -10,8 +10,12 @@ import java.util.Objects;
  * @param site whose certificate it showed
  * @param homeId random bytes of the directory in which it keeps its state; empty when it says none
  * @param address where it calls from
+ * @param protectsRecords whether it has said {@link #PRIVATE_RECORDS}
  */
-public record Caller(SiteName site, ByteString homeId, String address) {
+public record Caller(SiteName site, ByteString homeId, String address, boolean protectsRecords) {
+  /** The capability without which a site is not asked for a private job. */
+  public static final String PRIVATE_RECORDS = "private-records/1";
+
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;
 

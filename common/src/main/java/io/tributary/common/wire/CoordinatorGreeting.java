@@ -57,7 +57,12 @@ record CoordinatorGreeting(
     Envelope answer = Envelope.newBuilder().setWelcome(welcome).build();
     // A site keeps to our bounds and states none of its own: ours are what we may send, too.
     return admission
-        .apply(new Caller(site.name(), hello.getHomeId(), address))
+        .apply(
+            new Caller(
+                site.name(),
+                hello.getHomeId(),
+                address,
+                hello.getCapabilitiesList().contains(Caller.PRIVATE_RECORDS)))
         .thenApply(
             listener ->
                 new Agreement(

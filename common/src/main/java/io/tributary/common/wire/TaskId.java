@@ -91,4 +91,9 @@ public record TaskId(String runId, int round, int attempt, Kind kind) {
   public String toString() {
     return "%s/r%d.a%d/%s".formatted(runId, round, attempt, kind.name().toLowerCase(Locale.ROOT));
   }
+
+  /** How many rounds are published when this task is offered. */
+  public int publishedRounds() {
+    return kind == Kind.TRAIN ? round - 1 : round;
+  }
 }

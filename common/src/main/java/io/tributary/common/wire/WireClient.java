@@ -253,7 +253,7 @@ public final class WireClient implements AutoCloseable {
                     FrameDecoder decoder = new FrameDecoder(limits);
                     channel
                         .pipeline()
-                        .addLast(handshake, PeerGate.atSite(dialed, clock), decoder)
+                        .addLast(handshake, PeerGate.atSite(route.toString(), clock), decoder)
                         .addLast(last.apply(decoder));
                   }
                 })

@@ -30,4 +30,9 @@ public final class WireConnectException extends IOException {
         && refusal != RefusalCode.REFUSAL_CODE_IDENTITY
         && refusal != RefusalCode.REFUSAL_CODE_REVOKED;
   }
+
+  /** Whether the site's key is refused for good. */
+  public boolean isRevoked() {
+    return refusal == RefusalCode.REFUSAL_CODE_REVOKED;
+  }
 }

@@ -318,7 +318,11 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     timer.cancel(false);
     outbound.close(new IOException(this + ": " + reason));
     if (agreement != null) {
-      LOG.atLevel(refusing ? Level.WARN : Level.INFO).log("{}: disconnected: {}", this, reason);
+      LOG.atLevel(
+              refusing && endCode != RefusalCode.REFUSAL_CODE_SHUTTING_DOWN
+                  ? Level.WARN
+                  : Level.INFO)
+          .log("{}: disconnected: {}", this, reason);
       try {
         agreement.listener().closed(this, reason);
       } catch (RuntimeException e) {

@@ -3,6 +3,7 @@ package io.tributary.common.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.common.job.JobSpec;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,5 +28,8 @@ class RouteTest {
     assertThat(route).hasToString("a:1 through http://me:***@127.0.0.1:3128/");
     assertThatThrownBy(() -> new Route("a", 1, "socks5://me:secret@p:1"))
         .hasMessageNotContaining("secret");
+    assertThatThrownBy(() -> JobSpec.fromYaml("proxy: \"http://me:secret@p:1"))
+        .hasMessageNotContaining("secret")
+        .hasMessageContaining("me:******@");
   }
 }

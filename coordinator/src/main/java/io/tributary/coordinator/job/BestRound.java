@@ -19,6 +19,10 @@ import java.util.stream.Stream;
  * best.
  */
 public final class BestRound {
+  /** Stands where the scores of a private job would. */
+  public static final String PRIVATE =
+      "accuracy: not reported: private. The held-out loss has noise, much of it at small sites";
+
   private final JobSpec job;
   private RoundRecord best;
   private RoundRecord latest;
@@ -74,6 +78,9 @@ public final class BestRound {
 
   /** What people should know of a completed job's loss; null if nothing. */
   public String remark(boolean completed) {
+    if (completed && job.protectsRecords()) {
+      return PRIVATE;
+    }
     if (!completed || best == null) {
       return null;
     }

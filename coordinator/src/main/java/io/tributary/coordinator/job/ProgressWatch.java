@@ -57,6 +57,7 @@ final class ProgressWatch {
   private final Timer timer;
   private final ToLongFunction<SiteName> movedBytes;
   private final Map<SiteName, Task> tasks = new HashMap<>();
+  private final Map<SiteName, Long> idleBeforeMillis = new HashMap<>(); // on earlier connections
   private final Map<SiteName, Conduct> sites = new HashMap<>();
   private Consumer<SortedMap<SiteName, Long>> stalled = pauses -> {};
   private boolean looking;
@@ -79,6 +80,7 @@ final class ProgressWatch {
   /** A phase begins; it is given those of its tasks that have stalled, and for how long. */
   void begin(Consumer<SortedMap<SiteName, Long>> phase) {
     tasks.clear();
+    idleBeforeMillis.clear();
     stalled = phase;
   }
 
@@ -90,7 +92,7 @@ final class ProgressWatch {
   /** The coordinator waits for the site from now on. */
   void awaits(SiteName site) {
     Task task = new Task();
-    progressed(site, task);
+    mark(site, task);
     tasks.put(site, task);
     if (!looking) {
       looking = true;
@@ -119,13 +121,17 @@ final class ProgressWatch {
     }
   }
 
-  /** Nothing is expected from the site any more, or it is away. */
+  /** Nothing is expected from the site any more, or it is away. To connect again is no progress. */
   void forget(SiteName site) {
-    tasks.remove(site);
+    Task task = tasks.remove(site);
+    if (task != null && !task.held) {
+      idleBeforeMillis.merge(site, timer.nowMillis() - task.sinceMillis, Long::sum);
+    }
   }
 
   /** The site is told how its task ended. */
   void concluded(SiteName site, TaskId.Kind kind, Outcome outcome) {
+    idleBeforeMillis.remove(site);
     if (tasks.remove(site) == null) {
       return; // it is told again
     }
@@ -213,6 +219,11 @@ final class ProgressWatch {
   }
 
   private void progressed(SiteName site, Task task) {
+    idleBeforeMillis.remove(site);
+    mark(site, task);
+  }
+
+  private void mark(SiteName site, Task task) {
     task.sinceMillis = timer.nowMillis();
     task.movedBytes = movedBytes.applyAsLong(site);
   }
@@ -232,10 +243,11 @@ final class ProgressWatch {
           task.sinceMillis += stoppedMillis;
           long pauseMillis = now - task.sinceMillis;
           long moved = movedBytes.applyAsLong(site) - task.movedBytes;
+          long idleMillis = pauseMillis + idleBeforeMillis.getOrDefault(site, 0L);
           if (task.held || moved * MILLIS >= LEAST_BYTES_A_SECOND * Math.max(1, pauseMillis)) {
             progressed(site, task);
-          } else if (pauseMillis >= limitMillis(site)) {
-            pauses.put(site, pauseMillis);
+          } else if (idleMillis >= limitMillis(site)) {
+            pauses.put(site, idleMillis);
           }
         });
     pauses.keySet().forEach(this::stalled);

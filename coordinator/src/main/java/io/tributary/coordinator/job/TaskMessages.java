@@ -11,8 +11,10 @@ import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.common.wire.v1.UploadStatus;
 import io.tributary.coordinator.ledger.NewestMap;
+import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.SiteTask;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -35,6 +37,9 @@ final class TaskMessages {
   private final Map<SiteName, TaskId> lastTold =
       new NewestMap<>(MAX_ANSWERS); // on the site's connection
 
+  private final Map<SiteName, Integer> held = new HashMap<>();
+  private int heldUpTo; // the round
+
   TaskMessages(JobContext context, LedgerAnswers ledger) {
     this.context = context;
     this.ledger = ledger;
@@ -47,6 +52,7 @@ final class TaskMessages {
             .setJobJson(context.job().jobJson())
             .setModel(model.manifest().toProto())
             .setRemainingMillis(Math.max(1, remainingMillis))
+            .setUpdatesHeld(updatesHeld(site, task))
             .build();
     boolean unusedSent =
         context.gateway().send(site, Envelope.newBuilder().setTaskOffer(offer).build());
@@ -148,6 +154,17 @@ final class TaskMessages {
       lastTold.put(site, task);
     }
     return sent;
+  }
+
+  /** By this a site whose home was restored learns what it has spent since. */
+  private int updatesHeld(SiteName site, TaskId task) {
+    while (context.spec().protectsRecords() && heldUpTo < task.publishedRounds()) {
+      context.ledger().uploads(context.runId(), ++heldUpTo).stream()
+          .map(UploadRow::site)
+          .distinct()
+          .forEach(each -> held.merge(each, 1, Integer::sum));
+    }
+    return held.getOrDefault(site, 0);
   }
 
   private static OutcomeCode code(RoundEffect.Outcome outcome) {

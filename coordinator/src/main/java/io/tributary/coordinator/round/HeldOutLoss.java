@@ -67,7 +67,9 @@ public record HeldOutLoss(double lossTotal, long exampleCount, AnswerSums answer
   public static Sum together(List<HeldOutLoss> reports, JobSpec job) {
     boolean few = Math.max(job.round().cohort(), reports.size()) < AggregationRules.FEWEST_BOUNDED;
     return together(
-        reports, few ? Double.POSITIVE_INFINITY : job.aggregation().rule().maxReportShare());
+        reports,
+        few ? Double.POSITIVE_INFINITY : job.aggregation().rule().maxReportShare(),
+        job.protectsRecords());
   }
 
   /**
@@ -79,13 +81,18 @@ public record HeldOutLoss(double lossTotal, long exampleCount, AnswerSums answer
    * @param share infinite for the plain union
    */
   static Sum together(List<HeldOutLoss> reports, double share) {
+    return together(reports, share, false);
+  }
+
+  /** Noisy losses are not cut to a multiple of their median, which may be 0. */
+  private static Sum together(List<HeldOutLoss> reports, double share, boolean noisy) {
     long[] exampleCounts = reports.stream().mapToLong(HeldOutLoss::exampleCount).toArray();
     long mostExamples = SiteBound.mostWeight(exampleCounts, share);
     double mostLoss =
         SiteBound.mostOf(
             reports.stream().mapToDouble(HeldOutLoss::loss).toArray(),
             exampleCounts,
-            Double.isInfinite(share) ? share : MOST_MEDIANS);
+            Double.isInfinite(share) || noisy ? Double.POSITIVE_INFINITY : MOST_MEDIANS);
     double loss = 0;
     long examples = 0;
     for (HeldOutLoss report : reports) {

@@ -265,7 +265,8 @@ public record Schedule(
     private CrashMoment moment(int host) {
       List<CrashMoment> moments = new ArrayList<>();
       for (CrashMoment moment : CrashMoment.values()) {
-        if ((moment.compareTo(FIRST_OF_SITE) < 0) == (host == 0)) {
+        if ((moment.compareTo(FIRST_OF_SITE) < 0) == (host == 0)
+            && moment != CrashMoment.SPEND_RECORDED) { // these jobs are not private
           moments.add(moment);
         }
       }

@@ -58,7 +58,21 @@ final class KillCampaign implements AutoCloseable {
     for (String site : SITES) {
       texts.put(site, "not read by the steady trainer".getBytes(StandardCharsets.UTF_8));
     }
-    this.home = FederationHome.create(directory, job, texts, port, Clock.systemUTC());
+    var table =
+        new FederationHome.SiteFiles(
+            "a.csv",
+            Files.readAllBytes(Path.of("../examples/patients/north.csv")),
+            Map.of("format", "csv"),
+            null);
+    this.home =
+        job.protectsRecords()
+            ? FederationHome.createWith(
+                directory,
+                job,
+                SITES.stream().collect(Collectors.toMap(site -> site, site -> table)),
+                port,
+                Clock.systemUTC())
+            : FederationHome.create(directory, job, texts, port, Clock.systemUTC());
     this.federation =
         new LocalFederation(
             home,

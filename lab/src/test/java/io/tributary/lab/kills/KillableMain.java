@@ -6,6 +6,7 @@ import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SessionBounds;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.SiteTrainers;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.WireLimits;
@@ -60,7 +61,8 @@ public final class KillableMain {
                 SiteConfig.read(config),
                 new AgentOptions(
                     true,
-                    site -> new SteadyTrainer(),
+                    site ->
+                        site.data().holdsTable() ? SiteTrainers.open(site) : new SteadyTrainer(),
                     WireLimits.DEFAULT,
                     clock,
                     30_000,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -13,7 +14,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** What must be true of a coordinator's home and the sites' after any number of kills. */
 final class LedgerAudit {
@@ -87,5 +90,57 @@ final class LedgerAudit {
             .redirectOutput(output.toFile())
             .start();
     assertThat(process.waitFor()).as("%s%n%s", command, Files.readString(output)).isZero();
+  }
+
+  static List<JsonNode> spent(KillCampaign campaign, String site) throws IOException {
+    return new ObjectMapper()
+        .readerFor(JsonNode.class)
+        .<JsonNode>readValues(
+            Files.readAllBytes(campaign.directoryOf(site).resolve("home/privacy/spend")))
+        .readAll();
+  }
+
+  /**
+   * Holds the spend files against all that the coordinator has got; returns how many lines they
+   * have.
+   */
+  static int everyReleaseIsChargedOnce(KillCampaign campaign) throws IOException {
+    Map<String, JsonNode> lines = new HashMap<>();
+    for (String site : KillCampaign.SITES) {
+      for (JsonNode line : spent(campaign, site)) {
+        assertThat(lines.put(site + line.path("kind").asText() + line.path("round"), line))
+            .as("twice: %s", line)
+            .isNull();
+      }
+    }
+    int count = lines.size();
+    try (Ledger ledger =
+        SqliteLedger.readOnly(campaign.home().coordinatorHome().resolve("ledger.db"))) {
+      String run = ledger.jobs().get(0).runId();
+      for (String json : ledger.records(run)) {
+        RoundRecord record = new ObjectMapper().readValue(json, RoundRecord.class);
+        assertThat(record.outcome()).as(record.reason()).isNotEqualTo("aborted");
+        for (UploadRow upload : ledger.uploads(run, record.round())) {
+          assertThat(lines.remove(upload.site() + "train" + record.round()).path("update").asText())
+              .isEqualTo(upload.digest());
+        }
+        for (RoundRecord.SiteLoss report : record.heldOut().sites()) {
+          if (report.loss() != null) {
+            assertThat(report.loss())
+                .isEqualTo(
+                    Math.max(
+                            0,
+                            lines
+                                .get(report.site() + "judge" + record.round())
+                                .path("sum")
+                                .asLong())
+                        / 1024.0
+                        / report.exampleCount());
+          }
+        }
+      }
+    }
+    assertThat(lines.keySet()).isNotEmpty().allMatch(key -> key.contains("judge"));
+    return count;
   }
 }

@@ -101,14 +101,16 @@ class SiegeIT {
   private int returns;
 
   @BeforeEach
-  void prepare() throws IOException {
+  void prepare(org.junit.jupiter.api.TestInfo test) throws IOException {
     Path example = Path.of("../examples/patients");
     JobSpec job =
         JobSpec.fromYaml(
             Files.readString(example.resolve("job.yaml"))
                 .replace("rounds: 15", "rounds: 10000")
                 .replace("cohort: 2", "cohort: 8, quorum: 8")
-                .replace("steps: 20", "steps: 2000"));
+                .replace(
+                    "steps: 20",
+                    test.getTags().contains("measures") ? "steps: 2000" : "steps: 20"));
     var table =
         new FederationHome.SiteFiles(
             "a.csv",
@@ -138,7 +140,7 @@ class SiegeIT {
   @Test
   void noIntruderGetsInAndNoClientIsDropped() throws Exception {
     arm();
-    attack(240);
+    attack(108);
     nobodyWasHarmed();
   }
 

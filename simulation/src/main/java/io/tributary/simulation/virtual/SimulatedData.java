@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -61,6 +62,28 @@ public sealed interface SimulatedData {
   /** Equal in two simulations that read the same. */
   String digest() throws IOException;
 
+  /** Tables that their sites have already; for a simulation that is not taken up again. */
+  record Given(SortedMap<SiteName, SiteData> tables) implements SimulatedData {
+    @Override
+    public SortedMap<SiteName, Site> deal(
+        JobSpec job, Partition partition, int sites, int threads) {
+      SortedMap<SiteName, Site> dealt = new TreeMap<>();
+      tables.forEach(
+          (name, table) -> dealt.put(name, new Site(1, engine -> new ModelTrainer(engine, table))));
+      return dealt;
+    }
+
+    @Override
+    public String unit() {
+      return "table";
+    }
+
+    @Override
+    public String digest() {
+      return UUID.randomUUID().toString();
+    }
+  }
+
   /** Texts, dealt by paragraphs or whole. */
   record Texts(List<SourceText> texts) implements SimulatedData {
     /** Checks their size. */
@@ -78,7 +101,14 @@ public sealed interface SimulatedData {
               (name, text) ->
                   dealt.put(
                       name,
-                      new Site(text.size(), engine -> new ModelTrainer(engine, text.data()))));
+                      new Site(
+                          text.size(),
+                          engine ->
+                              new ModelTrainer(
+                                  engine,
+                                  job.protectsRecords()
+                                      ? SiteData.ofParagraphs(text.bytes())
+                                      : text.data()))));
       return dealt;
     }
 
@@ -169,7 +199,10 @@ public sealed interface SimulatedData {
       IntFunction<Float> label;
       if (network == null) {
         TableReading reading =
-            new TableReading(table, rows, job.data().features(), job.data().label()).understood();
+            new TableReading(table, rows, job.data().features(), job.data().label());
+        if (!job.protectsRecords()) {
+          var unused = reading.understood();
+        }
         float[] values = new float[job.data().features().size() + 1];
         reading
             .problems()

@@ -1,5 +1,7 @@
 package io.tributary.simulation.virtual;
 
+import static io.tributary.common.config.UserErrorException.usage;
+
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
@@ -68,6 +70,11 @@ public record SimulationOptions(
     if (threadsPerWorker < 1) {
       throw new UserErrorException(
           Kind.USAGE, "--threads is " + threadsPerWorker + " but must be at least 1");
+    }
+    if (attack.sites() > 0 && job.protectsRecords()) {
+      throw usage(
+          "--attackers cannot be simulated in a job with privacy.protect: record: leave one of them"
+              + " out");
     }
     if (attack.sites() > sites) {
       throw new UserErrorException(

@@ -13,6 +13,7 @@ import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
@@ -23,6 +24,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
@@ -74,22 +76,41 @@ final class VirtualClient implements LocalTrainer {
   }
 
   @Override
-  public LocalUpdate train(TrainingTask task, TaskControl control) {
-    TaskControl heard =
-        new TaskControl() {
-          @Override
-          public void progress(long done, long total) {
-            control.progress(done, total);
-            fleet.audience.stepDone();
-          }
+  public PrivateData records(JobSpec job) {
+    PrivateData data = site.trainer().apply(null).records(job);
+    return new PrivateData(
+        data.records(),
+        data.missingColumns(),
+        List::of,
+        (weights, work) ->
+            fleet.workers.train(
+                engine -> {
+                  site.trainer().apply(engine).records(job).model().with(weights, work);
+                  return null;
+                }));
+  }
 
-          @Override
-          public void checkNotCancelled() {
-            control.checkNotCancelled();
-          }
-        };
+  private TaskControl heard(TaskControl control) {
+    return new TaskControl() {
+      @Override
+      public void progress(long done, long total) {
+        control.progress(done, total);
+        if (done > 0) {
+          fleet.audience.stepDone();
+        }
+      }
+
+      @Override
+      public void checkNotCancelled() {
+        control.checkNotCancelled();
+      }
+    };
+  }
+
+  @Override
+  public LocalUpdate train(TrainingTask task, TaskControl control) {
     LocalUpdate update =
-        fleet.workers.train(engine -> site.trainer().apply(engine).train(task, heard));
+        fleet.workers.train(engine -> site.trainer().apply(engine).train(task, control));
     return lies ? fleet.attack.falsify(update) : update;
   }
 
@@ -161,7 +182,8 @@ final class VirtualClient implements LocalTrainer {
       boolean training = task.kind() == TaskId.Kind.TRAIN;
       long amount = training ? plan.steps() : plan.evaluationExamples();
       progress.progress(0, amount);
-      return new Assignment<>(task, amount, work, whenEnded);
+      return new Assignment<>(
+          task, amount, training ? control -> work.run(heard(control)) : work, whenEnded);
     }
 
     /** A piece of work: done on a worker, or never, if the client drops out over it. */

@@ -85,7 +85,9 @@ final class VirtualFleet {
     String first = null;
     for (var entry : sites.entrySet()) {
       try {
-        plans.put(entry.getKey(), entry.getValue().trainer().apply(null).plan(job));
+        plans.put(
+            entry.getKey(),
+            SharedMemory.plan(entry.getKey(), job, entry.getValue().trainer().apply(null)));
       } catch (TaskRefusedException e) {
         refusals++;
         if (first == null) {

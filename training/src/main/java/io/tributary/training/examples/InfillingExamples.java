@@ -3,6 +3,7 @@ package io.tributary.training.examples;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.WindowExamples.Window;
+import java.util.random.RandomGenerator;
 
 /**
  * Span corruption as T5 is trained (Raffel et al., "Exploring the limits of transfer learning",
@@ -51,7 +52,7 @@ public final class InfillingExamples extends WindowExamples {
   }
 
   @Override
-  void fill(Window window, CounterRandom random, TokenBatch batch, int sequence) {
+  void fill(Window window, RandomGenerator random, TokenBatch batch, int sequence) {
     int cut = cut(window);
     int spans = spans(window);
     int[] kept = parts(window.count() - cut, spans, random);
@@ -97,9 +98,9 @@ public final class InfillingExamples extends WindowExamples {
   }
 
   /** Lengths, each at least 1, that add up to {@code total}: every composition equally likely. */
-  private static int[] parts(int total, int count, CounterRandom random) {
+  private static int[] parts(int total, int count, RandomGenerator random) {
     boolean[] ends = new boolean[total];
-    int[] places = random.permutation(total - 1);
+    int[] places = CounterRandom.permutation(random, total - 1);
     for (int i = 0; i < count - 1; i++) {
       ends[places[i]] = true;
     }

@@ -147,19 +147,27 @@ public final class LabelledExamples implements SplitExamples {
 
     @Override
     public void fill(int index, TokenBatch batch, int sequence) {
-      LabelledTexts.Labelled text = texts.get(chosen[index]);
-      int kept = kept(text);
-      int at = 0;
-      for (int token : marks.prefix()) {
-        batch.setInput(sequence, at++, token);
-      }
-      for (int i = 0; i < kept; i++) {
-        batch.setInput(sequence, at++, texts.text().token(text.start() + i));
-      }
-      for (int token : marks.suffix()) {
-        batch.setInput(sequence, at++, token);
-      }
-      batch.setLabel(sequence, text.label());
+      LabelledExamples.fill(texts.text(), marks, texts.get(chosen[index]), batch, sequence);
     }
+  }
+
+  static void fill(
+      TextTokens tokens,
+      TokenMarks marks,
+      LabelledTexts.Labelled text,
+      TokenBatch batch,
+      int sequence) {
+    int kept = Math.min(text.end() - text.start(), batch.length() - marks.around());
+    int at = 0;
+    for (int token : marks.prefix()) {
+      batch.setInput(sequence, at++, token);
+    }
+    for (int i = 0; i < kept; i++) {
+      batch.setInput(sequence, at++, tokens.token(text.start() + i));
+    }
+    for (int token : marks.suffix()) {
+      batch.setInput(sequence, at++, token);
+    }
+    batch.setLabel(sequence, text.label());
   }
 }

@@ -3,6 +3,7 @@ package io.tributary.training.examples;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.WindowExamples.Window;
+import java.util.random.RandomGenerator;
 
 /**
  * Masked language modelling as BERT is trained (Devlin et al., 2019, appendix A.1): in each window
@@ -45,8 +46,8 @@ public final class MaskedExamples extends WindowExamples {
   }
 
   @Override
-  void fill(Window window, CounterRandom random, TokenBatch batch, int sequence) {
-    int[] order = random.permutation(window.count());
+  void fill(Window window, RandomGenerator random, TokenBatch batch, int sequence) {
+    int[] order = CounterRandom.permutation(random, window.count());
     int left = targets(window);
     int first = marks.prefix().length;
     for (int i = 0; i < first; i++) {

@@ -1,9 +1,9 @@
 package io.tributary.training.examples;
 
-import io.tributary.common.random.CounterRandom;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.WindowExamples.Window;
 import java.util.Arrays;
+import java.util.random.RandomGenerator;
 
 /** Language modelling: in a window of T + 1 tokens, each but the first is to be predicted. */
 public final class NextTokenExamples extends WindowExamples {
@@ -19,7 +19,7 @@ public final class NextTokenExamples extends WindowExamples {
   }
 
   @Override
-  void fill(Window window, CounterRandom random, TokenBatch batch, int sequence) {
+  void fill(Window window, RandomGenerator random, TokenBatch batch, int sequence) {
     int[] tokens = new int[window.count()];
     Arrays.setAll(tokens, i -> text().token(window.start() + i));
     batch.setWindow(sequence, tokens);

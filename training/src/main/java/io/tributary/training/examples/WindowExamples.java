@@ -5,6 +5,7 @@ import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.random.RandomGenerator;
 
 /**
  * Examples that are windows of running text. Where to train and where to evaluate follows from the
@@ -117,7 +118,7 @@ abstract class WindowExamples implements SplitExamples {
   }
 
   /** Makes an example of a window, all that is random in it drawn from {@code random}. */
-  abstract void fill(Window window, CounterRandom random, TokenBatch batch, int sequence);
+  abstract void fill(Window window, RandomGenerator random, TokenBatch batch, int sequence);
 
   /** Answers asked for in a window's example. */
   abstract int targets(Window window);
@@ -160,13 +161,22 @@ abstract class WindowExamples implements SplitExamples {
 
   /** Windows that cover each held-out block, in order; a single token at its end is left out. */
   List<Window> heldOutWindows() {
+    return heldOut.stream()
+        .flatMap(block -> covering(block.start(), block.end()).stream())
+        .toList();
+  }
+
+  List<Window> covering(int from, int to) {
     List<Window> windows = new ArrayList<>();
-    for (Region block : heldOut) {
-      for (int start = block.start(); start + 1 < block.end(); start += stride) {
-        windows.add(new Window(start, Math.min(stride + lookahead, block.end() - start)));
-      }
+    for (int start = from; start + 1 < to; start += stride) {
+      windows.add(new Window(start, Math.min(stride + lookahead, to - start)));
     }
-    return Collections.unmodifiableList(windows);
+    return windows;
+  }
+
+  Window anyWithin(int from, int to, RandomGenerator random) {
+    int count = Math.min(stride + lookahead, to - from);
+    return new Window(from + random.nextInt(to - from - count + 1), count);
   }
 
   /**

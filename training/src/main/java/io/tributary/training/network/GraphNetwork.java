@@ -70,14 +70,23 @@ final class GraphNetwork implements Network {
   }
 
   @Override
-  public double loss(MultiDataSet batch) {
+  public Map<String, INDArray> gradient(MultiDataSet batch) {
+    return graph.calculateGradients(placeholders(batch), parameters.keySet());
+  }
+
+  private Map<String, INDArray> placeholders(MultiDataSet batch) {
     Map<String, INDArray> placeholders = new HashMap<>();
     put(placeholders, training.getDataSetFeatureMapping(), batch.getFeatures());
     put(placeholders, training.getDataSetLabelMapping(), batch.getLabels());
     put(placeholders, training.getDataSetFeatureMaskMapping(), batch.getFeaturesMaskArrays());
     put(placeholders, training.getDataSetLabelMaskMapping(), batch.getLabelsMaskArrays());
+    return placeholders;
+  }
+
+  @Override
+  public double loss(MultiDataSet batch) {
     double sum = 0;
-    for (INDArray loss : graph.output(placeholders, losses).values()) {
+    for (INDArray loss : graph.output(placeholders(batch), losses).values()) {
       sum += loss.sumNumber().doubleValue();
     }
     return sum;

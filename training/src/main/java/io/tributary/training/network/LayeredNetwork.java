@@ -75,6 +75,24 @@ final class LayeredNetwork implements Network {
   }
 
   @Override
+  public Map<String, INDArray> gradient(MultiDataSet batch) {
+    if (network instanceof MultiLayerNetwork layers) {
+      DataSet one = single(batch);
+      layers.clearLayerMaskArrays();
+      layers.setInput(one.getFeatures());
+      layers.setLabels(one.getLabels());
+      layers.setLayerMaskArrays(one.getFeaturesMaskArray(), one.getLabelsMaskArray());
+      layers.computeGradientAndScore();
+    } else if (network instanceof ComputationGraph graph) {
+      graph.setInputs(batch.getFeatures());
+      graph.setLabels(batch.getLabels());
+      graph.setLayerMaskArrays(batch.getFeaturesMaskArrays(), batch.getLabelsMaskArrays());
+      graph.computeGradientAndScore();
+    }
+    return network.gradient().gradientForVariable();
+  }
+
+  @Override
   public void close() {
     network.close();
   }

@@ -25,6 +25,9 @@ interface Network extends AutoCloseable {
   /** The loss of a batch as in use, not as in training; a mean over its examples. */
   double loss(MultiDataSet batch);
 
+  /** The gradient of a batch's loss by each parameter, as in training; nothing moves. */
+  Map<String, INDArray> gradient(MultiDataSet batch);
+
   @Override
   void close();
 }

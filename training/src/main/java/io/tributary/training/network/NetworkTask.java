@@ -1,8 +1,10 @@
 package io.tributary.training.network;
 
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.RecordModel;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
@@ -10,7 +12,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.dataset.api.MultiDataSet;
@@ -107,6 +111,58 @@ public final class NetworkTask {
         progress.accept(end);
       }
       return sum;
+    }
+  }
+
+  /**
+   * Gives work the network on one example at a time; its own updater and regularization do not act.
+   */
+  public void byRecord(float[] start, Consumer<RecordModel> work) {
+    try (Network network = program.open()) {
+      Map<String, INDArray> live = fitting(network);
+      float[] parameters = start.clone();
+      float[] gradient = new float[start.length];
+      load(live, layout.tensors(), parameters);
+      work.accept(
+          new RecordModel() {
+            @Override
+            public Layout layout() {
+              return layout;
+            }
+
+            @Override
+            public float[] parameters() {
+              return parameters;
+            }
+
+            @Override
+            public void reload() {
+              load(live, layout.tensors(), parameters);
+            }
+
+            @Override
+            public void addGradient(int row, RandomGenerator random, NoisySum sum) {
+              Nd4j.getRandom().setSeed(random.nextLong());
+              Map<String, INDArray> found = network.gradient(examples.batch(new int[] {row}));
+              for (TensorSpec tensor :
+                  layout.trainableTensors()) { // a layer that the network freezes has none
+                INDArray own = found.get(tensor.name());
+                System.arraycopy(
+                    own == null ? new float[tensor.size()] : NetworkTensor.values(own),
+                    0,
+                    gradient,
+                    (int) tensor.offset(),
+                    tensor.size());
+              }
+              sum.addRecord(layout, gradient);
+            }
+
+            @Override
+            public double loss(int row, RandomGenerator random) {
+              Nd4j.getRandom().setSeed(random.nextLong());
+              return network.loss(examples.batch(new int[] {row}));
+            }
+          });
     }
   }
 

@@ -4,9 +4,13 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.tensor.Layout;
 import io.tributary.training.Evaluation;
 import io.tributary.training.ParameterUpdate;
+import io.tributary.training.RecordModel;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
@@ -14,6 +18,7 @@ import io.tributary.training.TrainingResult;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
@@ -88,6 +93,64 @@ public final class TableEngine {
       progress.stepDone(step, steps, loss);
     }
     return new TrainingResult(parameters, rows.count(), steps, lossSum / steps);
+  }
+
+  /**
+   * The model on one row at a time; a row with a value that is not finite is of no use.
+   *
+   * @param classWeights null for none; they act on the clipped gradient, where they do not cancel
+   */
+  public RecordModel byRecord(ScaledRows rows, Map<String, Double> classWeights) {
+    float[] parameters = weights.clone();
+    TableNetwork network = new TableNetwork(config, parameters, 1, null);
+    float[][] one = new float[1][labelAt + 1];
+    double greatest =
+        classWeights == null
+            ? 1
+            : classes.stream()
+                .mapToDouble(name -> classWeights.getOrDefault(name, 1.0))
+                .max()
+                .orElseThrow();
+    return new RecordModel() {
+      @Override
+      public Layout layout() {
+        return config.layout();
+      }
+
+      @Override
+      public float[] parameters() {
+        return parameters;
+      }
+
+      @Override
+      public void reload() {
+        network.reload();
+      }
+
+      @Override
+      public void addGradient(int row, RandomGenerator random, NoisySum sum) {
+        if (!Double.isNaN(forward(row, random))) {
+          network.addClipped(
+              classWeights == null
+                  ? 1
+                  : classWeights.getOrDefault(classes.get((int) one[0][labelAt]), 1.0) / greatest,
+              sum);
+        }
+      }
+
+      @Override
+      public double loss(int row, RandomGenerator random) {
+        return forward(row, null);
+      }
+
+      private double forward(int row, RandomGenerator dropout) {
+        rows.source().read(row, one[0]);
+        network.dropBy(dropout);
+        return FloatFile.firstNotFinite(one[0], 0, labelAt + 1) < 0
+            ? meanLoss(network, one, 1, null)
+            : Double.NaN;
+      }
+    };
   }
 
   /** Computes the loss of a batch, and gives the network its gradient by the outputs. */

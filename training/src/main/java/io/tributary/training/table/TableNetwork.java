@@ -2,10 +2,11 @@ package io.tributary.training.table;
 
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.random.CounterRandom;
+import io.tributary.common.privacy.NoisySum;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.random.RandomGenerator;
 
 /**
  * Forward and backward pass of a model of tables, in plain Java. Parameters and gradient are flat
@@ -23,7 +24,7 @@ final class TableNetwork {
   private final float[] parameters;
   private final float[] gradient;
   private final int batch;
-  private final CounterRandom dropout;
+  private RandomGenerator dropout;
   private final List<Stage> stages = new ArrayList<>();
   private int taken; // parameters that stages have taken so far
 
@@ -33,7 +34,7 @@ final class TableNetwork {
    * @param batch most rows at once
    * @param dropout draws what is dropped; null for a network that only answers
    */
-  TableNetwork(TableConfig config, float[] parameters, int batch, CounterRandom dropout) {
+  TableNetwork(TableConfig config, float[] parameters, int batch, RandomGenerator dropout) {
     this.parameters = parameters;
     this.gradient = new float[parameters.length];
     this.batch = batch;
@@ -93,6 +94,33 @@ final class TableNetwork {
     return gradient;
   }
 
+  /**
+   * Clips and adds the gradient of the last forward pass, which was of one row; the weight is at
+   * most 1.
+   */
+  void addClipped(double weight, NoisySum into) {
+    double squares = 0;
+    int lowest = stages.size();
+    do {
+      Stage stage = stages.get(--lowest);
+      squares +=
+          stage.backwardOfOne(stage.first == 0 ? null : stages.get(lowest - 1).dy, endOf(lowest));
+    } while (stages.get(lowest).first > 0);
+    double factor = weight * into.factor(squares);
+    for (int i = lowest; i < stages.size(); i++) {
+      stages.get(i).addOne(factor, into, endOf(i));
+    }
+  }
+
+  private int endOf(int stage) {
+    return stage + 1 < stages.size() ? stages.get(stage + 1).first : taken;
+  }
+
+  /** Names what draws the dropout from now on; null for none. */
+  void dropBy(RandomGenerator random) {
+    dropout = random;
+  }
+
   /** One layer: y of x, and the gradients by x and by its parameters from that by y. */
   private abstract class Stage {
     final int first = taken;
@@ -113,6 +141,16 @@ final class TableNetwork {
 
     /** Fills {@code dx} too, unless it is null. */
     abstract void backward(int n, float[][] dx);
+
+    /** The same for one row; returns the sum of the squares of the gradient by its parameters. */
+    double backwardOfOne(float[][] dx, int end) {
+      backward(1, dx);
+      return NoisySum.squares(gradient, first, end);
+    }
+
+    void addOne(double factor, NoisySum into, int end) {
+      into.add(first, factor, gradient, first, end);
+    }
   }
 
   /** Numbers as they are; categories one-hot, or as their embeddings. */
@@ -244,6 +282,20 @@ final class TableNetwork {
           addProduct(dx[r], dy[r], columns, width);
         }
       }
+    }
+
+    @Override
+    double backwardOfOne(float[][] dx, int end) {
+      if (dx != null) {
+        Arrays.fill(dx[0], 0);
+        addProduct(dx[0], dy[0], columns, width);
+      }
+      return NoisySum.denseSquares(x[0], dy[0]);
+    }
+
+    @Override
+    void addOne(double factor, NoisySum into, int end) {
+      into.addDense(first, bias, factor, x[0], dy[0]);
     }
 
     /** Adds vector · matrix, four rows at a time. Zeros are left out: after ReLU half are. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.TrainingDivergedException;
@@ -11,6 +12,7 @@ import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.network.NetworkTask.Batches;
 import java.util.Arrays;
+import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -175,5 +177,40 @@ class NetworkTaskTest {
               kind, () -> text.getBytes(java.nio.charset.StandardCharsets.ISO_8859_1));
       assertThatThrownBy(() -> program.tensors(1)).isInstanceOf(IllegalArgumentException.class);
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRecordsGradientIsTheTextbooksWhateverCameBefore(NetworkKind kind) {
+    float[] start = SmallNetworks.start();
+    TextbookPerceptron textbook =
+        new TextbookPerceptron(
+            SmallNetworks.FEATURES, SmallNetworks.HIDDEN, SmallNetworks.CLASSES, start);
+    textbook.step(SmallNetworks.features(), SmallNetworks.answers(), new int[] {3}, 1, Set.of());
+    double[] gradient =
+        IntStream.range(0, start.length)
+            .mapToDouble(i -> start[i] - textbook.parameters()[i])
+            .toArray();
+    double norm = Math.sqrt(Arrays.stream(gradient).map(value -> value * value).sum());
+    float[] unknown = new float[SmallNetworks.CLASSES];
+    Arrays.fill(unknown, Float.NaN);
+    NumericExamples two =
+        new NumericExamples(
+            new float[][] {EXAMPLES.features(0), EXAMPLES.features(3)},
+            new float[][] {unknown, EXAMPLES.answers(3)});
+    NoisySum sum = new NoisySum(start.length, 1, 1);
+    new NetworkTask(
+            new NetworkProgram(kind, () -> SmallNetworks.program(kind, new Sgd(1), 0)),
+            SmallNetworks.layout(kind, false),
+            two)
+        .byRecord(
+            start,
+            model -> {
+              model.addGradient(0, new Random(1), sum);
+              model.addGradient(1, new Random(1), sum);
+            });
+    assertThat(sum.exact())
+        .containsExactly(
+            Arrays.stream(gradient).map(value -> value / (norm + 1)).toArray(), within(1e-5));
   }
 }

@@ -9,7 +9,7 @@ data:
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: {{ .Release.Name | quote }}}
+metadata: {name: {{ .Release.Name | quote }}, annotations: {{ toJson .Values.service.annotations }}}
 spec:
   type: {{ .Values.service.type }}
   {{- if ne .Values.service.type "ClusterIP" }}
@@ -17,6 +17,15 @@ spec:
   {{- end }}
   selector: {app.kubernetes.io/instance: {{ .Release.Name | quote }}}
   ports: [{name: sites, port: {{ .Values.service.port }}, targetPort: 7443}]
-{{- else if ne .Values.role "client" }}
+{{- else if eq .Values.role "client" }}
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: {{ .Release.Name | quote }}}
+data:
+  client.yaml: |
+    home: home
+    tls: {certificate: site.pem, key: site-key.pem, ca: ca.pem, require-post-quantum: {{ .Values.requirePostQuantum }}}
+    {{- required "client is missing: see values.yaml" .Values.client | toYaml | nindent 4 }}
+{{- else }}
 {{- fail "role must be coordinator or client" }}
 {{- end }}

@@ -1,0 +1,222 @@
+package io.tributary.cli;
+
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.client.PrivacyAccount;
+import io.tributary.client.SiteConfig;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.config.Checks;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.privacy.Accountant;
+import io.tributary.common.tls.SiteName;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary privacy}, and {@code client budget}: the accountant at hand. */
+@Command(
+    name = "privacy",
+    description = "Compute epsilon from noise, or noise from epsilon.",
+    subcommands = PrivacyCommand.Plan.class)
+final class PrivacyCommand extends Noun {
+  /** Steps with noise, as options. */
+  static final class Steps {
+    @Option(names = "--rate", description = "Probability with which a step draws each record.")
+    private Double rate;
+
+    @Option(
+        names = "--records",
+        description = "Records to train on; with --batch-size in place of --rate.")
+    private Integer records;
+
+    @Option(names = "--batch-size", description = "Records that a step draws in the mean.")
+    private Integer batchSize;
+
+    @Option(names = "--noise", description = "In times what one record can add.")
+    private Double noise;
+
+    @Option(names = "--steps", description = "Of each round.")
+    private Integer steps;
+
+    @Option(names = "--rounds", description = "Default: ${DEFAULT-VALUE}.")
+    private int rounds = 1;
+
+    /** Checks all options. */
+    double rate() {
+      Usage.require(
+          steps != null
+              && (rate == null
+                  ? records != null && batchSize != null
+                  : records == null && batchSize == null),
+          "state --steps, and either --rate, or --records and --batch-size");
+      return Usage.checked(
+          () -> {
+            Checks.range("--steps", steps, 1, LocalTraining.MAX_STEPS);
+            Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
+            requireNoise("--noise", noise);
+            if (rate != null) {
+              Checks.range("--rate", rate, 1e-9, 1);
+              return rate;
+            }
+            Checks.atLeast("--records", records, 1);
+            Checks.atLeast("--batch-size", batchSize, 1);
+            return Math.min(1, (double) batchSize / records);
+          });
+    }
+  }
+
+  private static void requireNoise(String option, Double noise) {
+    Usage.require(
+        noise == null || (noise >= 0.01 && noise <= Accountant.MAX_NOISE),
+        option + " is " + noise + " but must be 0.01 to " + Accountant.MAX_NOISE);
+  }
+
+  /** {@code privacy plan}. */
+  @Command(
+      name = "plan",
+      description = "Print the epsilon of some noise, or the least noise for an epsilon.",
+      footer = {
+        "",
+        "Examples:",
+        "  tributary privacy plan --rate 0.01 --noise 1.1 --steps 1000 --delta 1e-5",
+        "  tributary privacy plan --epsilon 3 --records 400 --batch-size 16 --steps 800"
+      })
+  static final class Plan extends Verb {
+    @Mixin private Output output;
+    @Mixin private Steps steps;
+
+    @Option(names = "--epsilon", description = "To be reached; in place of --noise.")
+    private Double epsilon;
+
+    @Option(names = "--delta", description = "Default: ${DEFAULT-VALUE}.")
+    private double delta = 1e-5;
+
+    private record Answer(double epsilon, double delta, double noise, double rate, long steps) {}
+
+    @Override
+    public Integer call() {
+      double rate = steps.rate();
+      Usage.require(
+          (epsilon == null) != (steps.noise == null), "state either --noise or --epsilon");
+      try {
+        PrivacyRules.requireBounds(epsilon == null ? 1 : epsilon, delta, "");
+      } catch (IllegalArgumentException e) {
+        throw usage(e.getMessage().replace("privacy.", "--"), e);
+      }
+      Usage.require(
+          steps.records == null || delta * steps.records < 1,
+          "--delta is " + delta + " but must be below 1 / --records: lower it");
+      long all = (long) steps.steps * steps.rounds;
+      double noise =
+          epsilon == null
+              ? steps.noise
+              : Accountant.leastNoise(epsilon, delta, rate, all)
+                  .orElseThrow(
+                      () ->
+                          usage(
+                              "no noise up to "
+                                  + Accountant.MAX_NOISE
+                                  + " is enough: raise --epsilon, or take fewer --steps"));
+      Answer answer =
+          new Answer(
+              Accountant.epsilon(order -> all * Accountant.cost(rate, noise, order), delta),
+              delta,
+              noise,
+              rate,
+              all);
+      return output.print(
+          answer,
+          out ->
+              out.printf(
+                  Locale.ROOT,
+                  "epsilon %.3f (delta %s) with noise %s, for %d steps at rate %.4g%n",
+                  answer.epsilon(),
+                  PrivacyAccount.shown(delta),
+                  noise,
+                  all,
+                  rate));
+    }
+  }
+
+  /** {@code client budget}. */
+  @Command(
+      name = "budget",
+      description = "Show what this site has given away of each record, run by run.",
+      footer = {
+        "",
+        "Examples:",
+        "  tributary client budget --config site.yaml",
+        "  tributary client budget --config site.yaml --add study-2025 \\",
+        "      --rate 0.01 --noise 1.1 --steps 1000"
+      })
+  static final class Budget extends ClientCommand.Question {
+    @Mixin private Steps steps;
+
+    @Option(
+        names = "--add",
+        paramLabel = "NAME",
+        description =
+            "Enter a use of the data that this home does not know of, by the other options. For"
+                + " ever; the client must not run.")
+    private String add;
+
+    @Option(
+        names = "--judge-noise",
+        description = "With --add: the noise of one evaluation a round on held-out records.")
+    private Double judgeNoise;
+
+    @Override
+    public Integer call() {
+      SiteConfig site = site();
+      if (add != null) {
+        Usage.require(
+            SiteName.ifValid(add).isPresent() && steps.noise != null,
+            "--add needs --noise, and a name of 1 to 63 of a-z 0-9 . _ -");
+        requireNoise("--judge-noise", judgeNoise);
+        PrivacyAccount.add(
+            site, add, steps.rounds, steps.noise, steps.rate(), steps.steps, judgeNoise);
+      } else {
+        Usage.require(
+            steps.noise == null && steps.steps == null && judgeNoise == null,
+            "--noise and --steps go with --add NAME: nothing was entered");
+      }
+      PrivacyAccount.Statement statement = PrivacyAccount.read(site).statement();
+      return output.print(
+          statement,
+          out -> {
+            out.printf(
+                "%-32s %8s %12s %15s %8s%n",
+                "run", "updates", "evaluations", "missing rounds", "epsilon");
+            statement
+                .runs()
+                .forEach(
+                    run ->
+                        out.printf(
+                            Locale.ROOT,
+                            "%-32s %8d %12d %15d %8.2f%s%n",
+                            run.run(),
+                            run.updates(),
+                            run.evaluations(),
+                            run.missingRounds(),
+                            run.epsilon(),
+                            run.underWay() ? "  under way" : ""));
+            out.printf(
+                Locale.ROOT,
+                "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Together is"
+                    + " less than the sum.%n",
+                statement.spent(),
+                PrivacyAccount.shown(statement.delta()),
+                statement.withRunsUnderWay());
+            out.println(
+                statement.budget() == null
+                    ? "This site has no budget: it also takes jobs without privacy, which no"
+                        + " epsilon covers."
+                    : "Budget: "
+                        + statement.budget()
+                        + ". Jobs without privacy from before it was stated are not covered.");
+          });
+    }
+  }
+}

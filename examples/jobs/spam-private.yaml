@@ -1,0 +1,35 @@
+# spam.yaml with private records; `tributary demo spam --epsilon 3` trains as it says. docs/privacy.md
+name: spam-private
+seed: 42
+rounds: 20
+objective: classification
+model:
+  preset: bert-minilm             # 22 M parameters; carries the digest of its tokenizer
+  context-length: 128             # tokens of a mail that are read; twice as many take twice the time
+  head: {kind: classification, classes: 2, pooling: mean}
+  tuning: {kind: head-only}       # each text is encoded once; lora and full train the encoder too
+  # What `tributary model import` printed for all-MiniLM-L6-v2:
+  initial-weights: f9884cfbfe1788b72df0832f1c122496d7987cf87b47ea2fd8660162629d7cb0
+data:
+  classes: [ham, spam]            # the labels, in the order of the model's answers
+  held-out-share: 0.2             # of each site's mails, never trained on
+local:
+  optimizer: adamw
+  learning-rate: 0.03             # large, because only a linear layer is trained
+  final-learning-rate: 0.003
+  learning-rate-schedule: cosine
+  batch-size: 16
+  steps: 40                       # the same at every site, however few its mails
+server:
+  optimizer: momentum             # sites with one label only pull apart: a memory of rounds evens it out
+  learning-rate: 1
+  momentum: 0.7
+round:
+  cohort: 24
+  quorum: 20
+  deadline-millis: 1800000        # the first round encodes all mails
+  evaluation-deadline-millis: 900000
+  start-wait-millis: 180000
+update:
+  max-abs: 8
+privacy: {protect: record, epsilon: 3.0, delta: 1.0e-5}

@@ -1,0 +1,142 @@
+package io.tributary.training;
+
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.privacy.NoisySum;
+import io.tributary.common.privacy.SecretStream;
+import io.tributary.common.tensor.Layout;
+import io.tributary.common.tensor.TensorSpec;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+
+/**
+ * One private task: training or evaluation under a key of its own. All that it returns has its
+ * noise. docs/privacy.md has the formulas.
+ */
+public final class PrivateSteps {
+  /** Units of a noisy sum of losses in one nat. */
+  public static final double LOSS_UNITS = 1 << 10;
+
+  private static final double KAPPA_OF_ANSWERS = 1;
+  private static final double KAPPA_OF_LANGUAGE = 0.01;
+
+  private final JobSpec job;
+  private final RecordModel model;
+  private final int[][] records;
+  private final SecretStream outer;
+  private final SecretStream inner;
+  private final BiConsumer<Integer, RuntimeException> failures;
+
+  /**
+   * Draws the task's key.
+   *
+   * @param records the rows of each
+   * @param failures hears of a row whose computation has thrown; the task goes on
+   */
+  public PrivateSteps(
+      JobSpec job,
+      RecordModel model,
+      int[][] records,
+      BiConsumer<Integer, RuntimeException> failures) {
+    this.job = job;
+    this.model = model;
+    this.records = records;
+    this.failures = failures;
+    byte[] key = new byte[SecretStream.KEY_BYTES];
+    new SecureRandom().nextBytes(key);
+    this.outer = new SecretStream(key);
+    this.inner = new SecretStream(key);
+    Arrays.fill(key, (byte) 0);
+  }
+
+  /**
+   * Trains; returns the new trainable values less the old ones.
+   *
+   * @param progress is told how many steps are done; may leave by exception
+   */
+  public float[] train(double learningRate, double sigma, LongConsumer progress) {
+    Layout layout = model.layout();
+    float[] parameters = model.parameters();
+    float[] start = parameters.clone();
+    float[] gradient = new float[parameters.length];
+    LocalTraining local = Kinds.with(job.local(), "gradient-clipping-norm", Double.MAX_VALUE);
+    ParameterUpdate update = new ParameterUpdate(layout, local, learningRate, start);
+    NoisySum sum =
+        new NoisySum(
+            layout.trainableCount(), isLanguage(job) ? KAPPA_OF_LANGUAGE : KAPPA_OF_ANSWERS, sigma);
+    List<TensorSpec> trained = layout.trainableTensors();
+    double expected = Math.min(local.batchSize(), records.length);
+    for (long step = 0; step < local.steps(); step++) {
+      for (int place : outer.at(step << 32).batch(records.length, local.batchSize())) {
+        SecretStream own = inner.at((step << 32) + 1 + place);
+        int row =
+            records[place][records[place].length == 1 ? 0 : own.nextInt(records[place].length)];
+        try {
+          model.addGradient(row, own, sum);
+        } catch (RuntimeException e) {
+          failures.accept(row, e);
+        }
+      }
+      int at = 0;
+      for (TensorSpec tensor : trained) {
+        for (int i = (int) tensor.offset(), end = (int) tensor.end(); i < end; i++) {
+          gradient[i] = (float) (sum.take(at++, outer) / expected);
+        }
+      }
+      update.apply(parameters, gradient);
+      model.reload();
+      progress.accept(step + 1);
+    }
+    return layout.trainableDelta(start, parameters);
+  }
+
+  /**
+   * Evaluates; returns the sum of the records' losses in {@link #LOSS_UNITS}, which noise may make
+   * negative.
+   *
+   * @param progress is told how many records are done; may leave by exception
+   */
+  public long evaluate(double sigma, LongConsumer progress) {
+    double most = mostLoss(job);
+    long sum = 0;
+    for (int place = 0; place < records.length; place++) {
+      SecretStream own = inner.at(1L + place);
+      double total = 0;
+      for (int row : records[place]) {
+        double loss = Double.NaN;
+        try {
+          loss = model.loss(row, own);
+        } catch (RuntimeException e) {
+          failures.accept(row, e);
+        }
+        total += Double.isFinite(loss) ? Math.max(0, loss) : most;
+      }
+      sum += (long) Math.rint(LOSS_UNITS * Math.min(total / records[place].length, most));
+      progress.accept(place + 1L);
+    }
+    return sum + outer.gaussian(lossSpread(job, sigma));
+  }
+
+  /** The parameter of an evaluation's discrete Gaussian. */
+  public static long lossSpread(JobSpec job, double sigma) {
+    return (long) Math.ceil(sigma * (LOSS_UNITS * mostLoss(job) + 1));
+  }
+
+  /** Twice the loss of a model that knows nothing. */
+  private static double mostLoss(JobSpec job) {
+    List<String> classes = job.data().classNames();
+    return 2
+        * (isLanguage(job)
+            ? Math.log(job.model().textConfig().vocabularySize())
+            : classes == null || classes.size() < 2 ? 1 : Math.log(classes.size()));
+  }
+
+  private static boolean isLanguage(JobSpec job) {
+    return job.objective() == Objective.LANGUAGE_MODEL || job.objective().hidesTokens();
+  }
+}

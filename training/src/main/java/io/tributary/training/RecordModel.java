@@ -1,0 +1,28 @@
+package io.tributary.training;
+
+import io.tributary.common.privacy.NoisySum;
+import io.tributary.common.tensor.Layout;
+import java.util.random.RandomGenerator;
+
+/**
+ * A model that computes one row or text of a site at a time, for {@link PrivateSteps}. What it
+ * makes of a row follows from that row, the parameters and the given randomness alone. A row that
+ * it cannot use adds nothing, and has the loss NaN; it may also throw before it has added anything.
+ * Confined to one thread.
+ */
+public interface RecordModel {
+  /** Of {@link #parameters}; its trainable tensors are the job's. */
+  Layout layout();
+
+  /** The flat vector that it computes with, its own; the caller changes it between steps. */
+  float[] parameters();
+
+  /** The parameters have changed. */
+  default void reload() {}
+
+  /** Clips a row's gradient, and adds it. */
+  void addGradient(int row, RandomGenerator random, NoisySum sum);
+
+  /** The mean loss of a row's predictions. */
+  double loss(int row, RandomGenerator random);
+}
