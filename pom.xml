@@ -67,6 +67,7 @@
     <commons.csv.version>1.14.1</commons.csv.version>
     <commons.compress.version>1.28.0</commons.compress.version>
     <jsoup.version>1.21.2</jsoup.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <jmh.version>1.37</jmh.version>
     <djl.version>0.38.0</djl.version>
     <onnxruntime.version>1.23.2</onnxruntime.version>

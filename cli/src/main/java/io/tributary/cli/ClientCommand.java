@@ -4,6 +4,7 @@ import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.Latest;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.PageLink;
 import io.tributary.cli.progress.SiteLine;
 import io.tributary.client.AgentEnding;
 import io.tributary.client.ClientHost;
@@ -33,6 +34,7 @@ import picocli.CommandLine.Option;
     subcommands = {
       JoinCommand.class,
       ClientCommand.Start.class,
+      PageCommand.OfClient.class,
       ClientCommand.Explain.class,
       ClientCommand.Data.class,
       PrivacyCommand.Budget.class,
@@ -111,6 +113,7 @@ final class ClientCommand extends Noun {
       Consumer<String> say = untilDone ? lastLines::add : out::println;
       for (int i = 0; i < configs.size(); i++) {
         Path config = configs.get(i);
+        PageLink.tell(out, SiteConfig.read(config).homePath(), false);
         host.whenFinished(i, model -> say.accept(NextSteps.atSite(model, config)));
       }
       SiteLine line = new SiteLine();

@@ -5,6 +5,7 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.Latest;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.PageLink;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -27,7 +28,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "coordinator",
     description = "Run the coordinator.",
-    subcommands = {CoordinatorCommand.Start.class, CoordinatorCommand.NewWrappingKey.class})
+    subcommands = {
+      CoordinatorCommand.Start.class,
+      PageCommand.OfCoordinator.class,
+      CoordinatorCommand.NewWrappingKey.class
+    })
 final class CoordinatorCommand extends Noun {
   /** {@code coordinator start}. */
   @Command(
@@ -66,6 +71,9 @@ final class CoordinatorCommand extends Noun {
     @Option(names = "--print-config", description = "Print the effective configuration and end.")
     private boolean printConfig;
 
+    @Option(names = "--open", description = "Open the live page in a browser.")
+    private boolean open;
+
     @Option(
         names = "--output",
         description =
@@ -102,7 +110,10 @@ final class CoordinatorCommand extends Noun {
               new CoordinatorServer.StartOptions(discardDamaged, CrashPoint.NONE),
               spelled,
               Clock.systemUTC(),
-              server -> LiveLine.show(line(server, spelled)));
+              server -> {
+                PageLink.tell(out(), server.home(), open);
+                LiveLine.show(line(server, spelled));
+              });
       LiveLine.finish();
       if (summary.isEmpty()) {
         return 0;

@@ -7,9 +7,12 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.AdminClient;
+import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.job.BestRound;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -33,6 +36,7 @@ import picocli.CommandLine.Parameters;
       JobCommand.Submit.class,
       JobCommand.ListAll.class,
       JobCommand.Show.class,
+      JobCommand.Report.class,
       JobCommand.Clone.class,
       JobCommand.Pause.class,
       JobCommand.Resume.class,
@@ -52,8 +56,11 @@ final class JobCommand extends Noun {
     }
 
     final void sayIfPrivate(PrintWriter out, String job) {
-      if (jobs().spec(job).protectsRecords()) {
-        out.printf("%n%s%n", BestRound.PRIVATE);
+      JobSpec spec = jobs().spec(job);
+      if (spec.protectsRecords()) {
+        out.printf(
+            "%nprivate: epsilon %s, delta %s%n%s%n",
+            spec.privacy().epsilon(), spec.privacy().delta(), BestRound.PRIVATE);
       }
     }
 
@@ -317,6 +324,66 @@ final class JobCommand extends Noun {
       }
       changes.putAll(set);
       return changes;
+    }
+  }
+
+  /** {@code job report}. */
+  @Command(
+      name = "report",
+      description =
+          "Write a job's report: one file of HTML, with Markdown, CSV and events for TensorBoard"
+              + " beside it. No coordinator needs to run.",
+      footer = {
+        "",
+        "Example:",
+        "  tributary job report first-job --config coordinator.yaml --out report.html"
+      })
+  static final class Report extends Verb {
+    @Parameters(paramLabel = "NAME", description = "The job's name.")
+    private String name;
+
+    @Option(
+        names = "--config",
+        defaultValue = "coordinator.yaml",
+        description = "The coordinator's YAML file. Default: ${DEFAULT-VALUE}.")
+    private Path config;
+
+    @Option(
+        names = "--out",
+        defaultValue = "report.html",
+        description = "Default: ${DEFAULT-VALUE}.")
+    private Path out;
+
+    @Option(names = "--force", description = "Replace files that are there.")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      CoordinatorConfig coordinator = CoordinatorConfig.read(config);
+      JobSheet.report(
+              Path.of(coordinator.home()),
+              coordinator.tls().rootFile(),
+              name,
+              about(null),
+              out,
+              force)
+          .forEach(out()::println);
+      return 0;
+    }
+
+    static Map<String, Sheet.Cell> about(String simulated) {
+      return Sheet.facts(
+          "simulated",
+          simulated,
+          "report written by",
+          "Tributary "
+              + Version.SOFTWARE
+              + ", Java "
+              + Runtime.version()
+              + ", "
+              + System.getProperty("os.name")
+              + " "
+              + System.getProperty("os.arch"));
     }
   }
 }

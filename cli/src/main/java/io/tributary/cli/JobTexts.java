@@ -105,6 +105,10 @@ final class JobTexts {
         out.printf("      %s%n", record.heldOut().whyNoLoss());
       }
     }
+    status.history().stream().reduce((earlier, later) -> later).stream()
+        .flatMap(last -> last.sites().stream())
+        .filter(site -> site.state().equals("refused"))
+        .forEach(site -> out.printf("%s refused: %s%n", site.site(), site.reason()));
     scores(out, status.history(), modelDigest);
   }
 

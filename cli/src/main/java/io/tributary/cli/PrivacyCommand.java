@@ -10,6 +10,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.tls.SiteName;
+import java.io.IOException;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -168,7 +169,7 @@ final class PrivacyCommand extends Noun {
     private Double judgeNoise;
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
       SiteConfig site = site();
       if (add != null) {
         Usage.require(
@@ -182,7 +183,18 @@ final class PrivacyCommand extends Noun {
             steps.noise == null && steps.steps == null && judgeNoise == null,
             "--noise and --steps go with --add NAME: nothing was entered");
       }
-      PrivacyAccount.Statement statement = PrivacyAccount.read(site).statement();
+      PrivacyAccount account = PrivacyAccount.read(site);
+      PrivacyAccount.Statement statement = account.statement();
+      for (String run : account.strangeRuns(site.homePath())) {
+        err()
+            .printf(
+                "Run %s is known here by its log alone. If this site took part, its home was"
+                    + " restored since: enter it by --add %1$s.%n",
+                run);
+      }
+      if (statement.budget() != null && statement.spent() > statement.budget()) {
+        err().println("WARNING: the budget is exceeded.");
+      }
       return output.print(
           statement,
           out -> {

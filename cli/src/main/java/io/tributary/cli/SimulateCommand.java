@@ -18,6 +18,8 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.tls.CertificateFiles;
+import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.Simulation;
@@ -145,8 +147,9 @@ final class SimulateCommand extends Verb {
   @Option(
       names = "--out",
       description =
-          "A new directory for ledger, model, rounds.csv and rounds.jsonl. The same command goes on"
-              + " from what is there. Default: a temporary one, deleted at the end.")
+          "A new directory for ledger, model, report.html, rounds.csv and rounds.jsonl. The same"
+              + " command goes on from what is there. Default: a temporary one, deleted at the"
+              + " end.")
   private Path out;
 
   @Option(
@@ -185,7 +188,10 @@ final class SimulateCommand extends Verb {
         "--site-column says where each row goes: leave out --partition");
     SimulatedData.TableRows rows =
         new SimulatedData.TableRows(
-            tables.read(data), siteColumn, network == null ? null : ProgramFile.of(network), kind);
+            tables.read(data, true),
+            siteColumn,
+            network == null ? null : ProgramFile.of(network),
+            kind);
     partition = siteColumn == null ? partition : "by-file";
     if (sites == null && partition.equals("by-file")) {
       sites = rows.naturalSites().size();
@@ -251,6 +257,21 @@ final class SimulateCommand extends Verb {
       more.add(
           "Each round trained at %s of %s sites; --cohort %2$s takes all."
               .formatted(rules.cohort(), sites));
+    }
+    if (out != null) {
+      String how =
+          "%d sites, partition %s, dropout %s, %d threads, data %s; seconds are virtual"
+              .formatted(sites, json.get("partition"), dropout, threads, options.dataName());
+      more.add(
+          "The report is "
+              + JobSheet.report(
+                      out.resolve("coordinator"),
+                      out.resolve("certs").resolve(CertificateFiles.ROOT),
+                      stated.name(),
+                      JobCommand.Report.about(how),
+                      out.resolve("report.html"),
+                      true)
+                  .get(0));
     }
     more.add(
         out == null

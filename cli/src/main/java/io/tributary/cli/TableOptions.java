@@ -35,11 +35,17 @@ final class TableOptions {
 
   /** A file or a directory: JSON Lines by its ending, else CSV. */
   DataSource source(Path path) {
+    return source(path, false);
+  }
+
+  private DataSource source(Path path, boolean persons) {
     DataSource site = config == null ? null : SiteConfig.read(config).data();
     Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
     boolean json =
         DataFiles.at(path).stream().anyMatch(file -> DataFormat.at(file) == DataFormat.JSON_LINES);
-    keys.remove("person");
+    if (!persons) {
+      keys.remove("person");
+    }
     keys.put("path", path.toString());
     keys.put("format", json ? DataFormat.JSON_LINES : DataFormat.CSV);
     if (json) {
@@ -55,7 +61,12 @@ final class TableOptions {
   }
 
   Table read(Path path) {
+    return read(path, false);
+  }
+
+  /** With or without the site's {@code data.person}, which only training needs. */
+  Table read(Path path, boolean persons) {
     LiveLine.show("reads " + path.getFileName());
-    return Table.read(source(path), DataLimits.standard());
+    return Table.read(source(path, persons), DataLimits.standard());
   }
 }

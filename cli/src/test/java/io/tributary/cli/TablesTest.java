@@ -8,17 +8,24 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
+import io.tributary.client.ClientHost;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.page.PageServer;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.JobSummary;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -304,6 +313,96 @@ class TablesTest {
                 .at("/testScores/auc")
                 .asDouble())
         .isGreaterThan(0.6);
+  }
+
+  private String http(int code, String home, String path, String token, String post)
+      throws IOException {
+    HttpURLConnection http =
+        (HttpURLConnection)
+            URI.create(PageServer.address(directory.resolve(home)) + path).toURL().openConnection();
+    http.setRequestProperty("Authorization", "Bearer " + token);
+    if (post != null) {
+      http.setDoOutput(true);
+      http.getOutputStream().write(post.getBytes(StandardCharsets.UTF_8));
+    }
+    assertThat(http.getResponseCode()).as(path).isEqualTo(code);
+    assertThat(http.getHeaderField("Content-Security-Policy"))
+        .startsWith("default-src 'none'")
+        .doesNotContain("unsafe");
+    try {
+      return code != 200
+          ? ""
+          : new BufferedReader(new InputStreamReader(http.getInputStream(), StandardCharsets.UTF_8))
+              .lines()
+              .limit(path.endsWith("events") ? 1 : 9_999)
+              .collect(Collectors.joining("\n"));
+    } finally {
+      http.disconnect();
+    }
+  }
+
+  @Test
+  void pagesMetricsAndReportTellOfAJobToWhoMaySeeIt() throws Exception {
+    federate("patients");
+    for (String site : List.of("north", "south")) {
+      change(site + ".yaml", "port: \\d+", "port: " + coordinator.port());
+    }
+    ClientHost sites =
+        ClientHost.open(
+            List.of(directory.resolve("north.yaml"), directory.resolve("south.yaml")), false);
+    open.push(sites);
+    http(503, "north-home", "readyz", "", null);
+    new Thread(sites::run).start();
+    String digest = train().modelDigest();
+    String home = directory.toRealPath().relativize(coordinator.home()).toString();
+    StringBuilder metrics = new StringBuilder();
+    for (String each : List.of(home, "north-home")) {
+      String token = Files.readString(directory.resolve(each + "/view-token"));
+      for (String path : List.of("", "healthz", "readyz")) {
+        assertThat(http(200, each, path, "", null)).doesNotContain("patients", "north");
+      }
+      for (String path : List.of("metrics", "v1/events")) {
+        http(401, each, path, token.replace("view", "admin"), null);
+      }
+      assertThat(http(200, each, "v1/events", token, null))
+          .contains("patients", "north", "verified up to round 15");
+      assertThat(http(200, each, "metrics?sites=true", token, null)).contains("site=\"north\"");
+      metrics.append(http(200, each, "metrics", token, null)).append('\n');
+    }
+    assertThat(metrics)
+        .doesNotContain("north")
+        .containsPattern("tributary_published_rounds\\S+ 15.0");
+    assertThat(
+            Pattern.compile("tributary_\\w+")
+                .matcher(Files.readString(Path.of("src/main/dist/deploy/grafana.json")))
+                .results())
+        .isNotEmpty()
+        .allSatisfy(name -> assertThat(metrics).containsPattern("\n" + name.group() + "[ {]"));
+
+    String code =
+        run(0, "coordinator page --config ~coordinator.yaml --view-only")
+            .strip()
+            .replaceFirst(".*#code=", "");
+    http(401, home, "v1/jobs", code, null);
+    String pass = http(200, home, "v1/pass", "", code).replace("\"", "");
+    http(401, home, "v1/pass", "", code);
+    http(403, home, "v1/jobs/patients/stop", pass, "");
+    closeAll();
+    run(1, "client page --config ~north.yaml");
+    run(0, "job report patients --config ~coordinator.yaml --out ~r.html");
+    run(3, "job report patients --config ~coordinator.yaml --out ~r.html");
+    JsonNode log = json("log verify --config ~coordinator.yaml");
+    for (String file : List.of("r.html", "r.md")) {
+      assertThat(Files.readString(directory.resolve(file)).replace(" ", ""))
+          .contains(digest, log.findValue("headHash").asText(), log.findValue("jobDigest").asText())
+          .doesNotContain("<script", "http:", "https:");
+    }
+    assertThat(directory.resolve("r-rounds.csv")).content().hasLineCount(17);
+    run(0, "certs init --dir ~pki --force");
+    serve();
+    assertThat(http(200, home, "v1/events", pass, null))
+        .as("the pass outlives a restart; the log has another root")
+        .contains("NOT VALID");
   }
 
   @Test

@@ -1,8 +1,11 @@
 package io.tributary.client;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import com.google.protobuf.ByteString;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.tls.SiteName;
@@ -12,6 +15,7 @@ import io.tributary.common.wire.WireClient;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.CertificateAnswer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Objects;
@@ -58,6 +62,7 @@ public final class ClientAgent implements AutoCloseable {
   private final ClientCore core;
   private final ByteString homeId;
 
+  private PageServer page; // guarded by this; null without one
   private boolean closed; // guarded by this
 
   private ClientAgent(
@@ -160,6 +165,19 @@ public final class ClientAgent implements AutoCloseable {
     return site;
   }
 
+  /** Serves the site's page, metrics and health on loopback until it is closed. */
+  synchronized void servePage(SiteConfig config) {
+    try {
+      page =
+          PageServer.start(
+              home.home(),
+              config.admin() == null ? 0 : config.admin().port(),
+              new SitePage(config, core, site, certificate::end));
+    } catch (IOException e) {
+      throw failed("home %s cannot be written (%s): check its disk".formatted(home.home(), e), e);
+    }
+  }
+
   /** See {@link ClientCore#whenFinished}. */
   public void whenFinished(Consumer<Path> audience) {
     core.whenFinished(audience);
@@ -205,6 +223,9 @@ public final class ClientAgent implements AutoCloseable {
       return;
     }
     closed = true;
+    if (page != null) {
+      page.close();
+    }
     core.stop();
     boolean answered = awaitEnd();
     boolean workEnded = closeRunner();

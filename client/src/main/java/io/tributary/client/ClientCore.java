@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -178,6 +179,11 @@ public final class ClientCore {
    */
   public void whenFinished(Consumer<Path> audience) {
     finished.ifPresent(models -> models.whenKept(audience));
+  }
+
+  /** Reads something on the agent's thread. */
+  <T> CompletableFuture<T> look(BiFunction<ClientTasks, ClientStorage, T> at) {
+    return CompletableFuture.supplyAsync(() -> at.apply(tasks, storage), this::execute);
   }
 
   /** Whether a crash point has killed the core. */

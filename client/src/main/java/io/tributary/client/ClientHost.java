@@ -88,6 +88,7 @@ public final class ClientHost implements AutoCloseable {
     try {
       ClientAgent agent = ClientAgent.open(config, options, Optional.of(training));
       agents.add(agent);
+      agent.servePage(config);
       Path other = names.put(agent.site(), file);
       if (other != null) {
         throw new UserErrorException(

@@ -29,6 +29,11 @@ import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.common.wire.v1.UploadStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -67,6 +72,8 @@ final class ClientTasks {
   /** Connections on which a newer offer waits in vain for the answer to an older update. */
   static final int MAX_UNANSWERED = 3;
 
+  private static final int MAX_ASKED = 12;
+
   private static final Logger LOG = LoggerFactory.getLogger(ClientTasks.class);
 
   private final SiteSetup setup;
@@ -78,6 +85,11 @@ final class ClientTasks {
   private final CrashPoint crash;
 
   private ClientTask current; // null without a task
+  private final Deque<Asked> asked = new ArrayDeque<>(); // the newest first
+  private UpdateTerms lastTerms;
+
+  /** A task that has ended, for the site's page. */
+  record Asked(Instant at, TaskId task, String outcome) {}
 
   // Of the connection of the moment.
   private WireConnection connection; // null while there is none
@@ -125,6 +137,22 @@ final class ClientTasks {
   /** Whether the update at hand may be counted already, so that its receipt is awaited. */
   boolean awaitsReceipt() {
     return current != null && current.mayBeCommitted();
+  }
+
+  List<Asked> asked() {
+    return List.copyOf(asked);
+  }
+
+  /** Of the last task that was taken. */
+  Optional<UpdateTerms> lastTerms() {
+    return Optional.ofNullable(lastTerms);
+  }
+
+  private void remember(TaskId task, String outcome) {
+    asked.addFirst(new Asked(ports.clock().instant(), task, outcome));
+    if (asked.size() > MAX_ASKED) {
+      asked.removeLast();
+    }
   }
 
   /** Why the site's budget has refused a whole job, if it has. */
@@ -328,6 +356,7 @@ final class ClientTasks {
               offer.getJobJson().toByteArray(),
               model,
               Integer.toUnsignedLong(offer.getUpdatesHeld()));
+      lastTerms = order.terms();
       Layout layout = order.terms().job().modelConfig().layout();
       boolean partlyFrozen = layout.trainableCount() < layout.parameterCount();
       ModelDownload download =
@@ -525,7 +554,12 @@ final class ClientTasks {
         useful = true;
       }
       case OUTCOME_CODE_REFUSED, OUTCOME_CODE_LATE, OUTCOME_CODE_WITHDRAWN ->
-          drop(Level.WARN, outcome.getCode() + " (" + OneLine.of(outcome.getReason()) + ")");
+          drop(
+              Level.WARN,
+              outcome.getCode().name().replace("OUTCOME_CODE_", "").toLowerCase(Locale.ROOT)
+                  + " ("
+                  + OneLine.of(outcome.getReason())
+                  + ")");
       case OUTCOME_CODE_UNSPECIFIED, UNRECOGNIZED ->
           throw new ProtocolException("outcome code of task " + id + " is unknown");
     }
@@ -606,6 +640,7 @@ final class ClientTasks {
   private void refuse(ClientTask task, String reason) {
     LOG.warn("task={} refused: {}", task.id, OneLine.of(reason)); // may quote the job
     task.state = new State.Refused(reason);
+    remember(task.id, "refused here: " + OneLine.of(reason));
   }
 
   /** Ends the task at hand, whatever its state: cancels its work and erases its update. */
@@ -615,6 +650,9 @@ final class ClientTasks {
     release();
     current = null;
     State last = dropped.state;
+    if (!(last instanceof State.Refused)) {
+      remember(dropped.id, reason);
+    }
     // The task may have grown old in memory, and would keep its update there though nothing asks
     // for it: a simulation of many clients needed half as much memory again.
     dropped.state = new State.Over();

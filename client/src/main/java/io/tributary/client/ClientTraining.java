@@ -151,15 +151,15 @@ final class ClientTraining {
     SpendFile.Line line = account.judged(order.id(), order.model().digest()).orElse(null);
     if (line == null) {
       int[][] records = order.terms().privacy().split().heldOut();
-      double sigma = account.judgeNoise(order.id());
-      long sum =
-          privately(
-              order,
-              model,
-              records,
-              task -> task.evaluate(sigma, done -> control.progress(done, records.length)));
-      line = SpendFile.Line.judge(order.id(), sigma, order.model().digest(), records.length, sum);
       try {
+        double sigma = account.judgeNoise(order.id());
+        long sum =
+            privately(
+                order,
+                model,
+                records,
+                task -> task.evaluate(sigma, done -> control.progress(done, records.length)));
+        line = SpendFile.Line.judge(order.id(), sigma, order.model().digest(), records.length, sum);
         account.charge(line);
       } catch (UserErrorException e) {
         throw new TaskRefusedException(e.getMessage(), e);

@@ -190,4 +190,12 @@ final class HomeStorage implements ClientStorage {
           }
         });
   }
+
+  ReceiptStore receipts() {
+    return receipts;
+  }
+
+  SiteLog log() {
+    return log;
+  }
 }

@@ -15,15 +15,16 @@ import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
 import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.receipts.LogFile;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,7 +68,6 @@ public final class PrivacyAccount {
   private final long openedNanos = System.nanoTime();
   private final Map<String, Run> runs = new LinkedHashMap<>();
   private final byte[] secret;
-  private long newestMillis = Long.MIN_VALUE;
 
   /** A job at this site. */
   record Terms(JobSpec job, PrivateData data, Records.Split split) {
@@ -161,7 +161,7 @@ public final class PrivacyAccount {
     this.secret =
         file == null
             ? secretWithoutFile
-            : file.read(this::count, (run, plan) -> run(run).plan = plan);
+            : file.read(line -> run(line.run()).add(line), (run, plan) -> run(run).plan = plan);
   }
 
   /** Opens the account of a home that the caller holds. */
@@ -187,6 +187,20 @@ public final class PrivacyAccount {
         ? inMemory(SpendFile.newSecret(), site.privacy(), Clock.systemUTC())
         : new PrivacyAccount(
             new SpendFile(site.homePath()), null, site.privacy(), Clock.systemUTC());
+  }
+
+  /**
+   * Runs whose log a home has, but no receipt and no line: it took no part, or was restored from
+   * before them.
+   */
+  public synchronized List<String> strangeRuns(Path home) throws IOException {
+    SiteHome places = SiteHome.at(home);
+    return !Files.exists(places.log())
+        ? List.of()
+        : SiteHome.newestFirst(places.log(), "*" + LogFile.SUFFIX).stream()
+            .map(log -> log.getFileName().toString().replace(LogFile.SUFFIX, ""))
+            .filter(run -> !runs.containsKey(run) && !Files.exists(places.receipts().resolve(run)))
+            .toList();
   }
 
   /**
@@ -290,6 +304,30 @@ public final class PrivacyAccount {
             PrivateSteps.lossSpread(job, plan.judgeSigma())
                 / PrivateSteps.LOSS_UNITS
                 / terms.split().heldOut().length));
+    lines.add(
+        terms.data().records().arePersons()
+            ? "A record is a person, with all of that person's rows."
+            : "A record is ONE row or text. If a person has several, state data.person in the"
+                + " site's file.");
+    if (!fits(null, cost) && budget.partial()) {
+      lines.add(
+          "The budget lasts for %d of these rounds. If round.quorum needs this site, the job then fails, and what was spent stays spent."
+              .formatted(
+                  IntStream.range(1, job.rounds())
+                      .takeWhile(rounds -> fits(null, order -> new Run().with(plan, rounds, order)))
+                      .count()));
+    }
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "As options of `client budget --add`: --records %d --batch-size %d --steps %d --rounds"
+                + " %d --noise %.2f --judge-noise %.2f",
+            terms.split().training().length,
+            job.local().batchSize(),
+            plan.steps(),
+            plan.rounds(),
+            plan.sigma(),
+            plan.judgeSigma()));
     if (job.data().features() != null) {
       lines.add(
           "If the job's ranges, means, deviations or values came out of the sites' data, as by `job"
@@ -401,10 +439,8 @@ public final class PrivacyAccount {
       throws IOException {
     requireSteadyClock();
     Run run = runs.getOrDefault(task.runId(), new Run());
-    if (run.plan == null
-        ? run.updates + run.judged.size() > 0
-        : !run.plan.job().equals(job.hex())) {
-      throw usage("this run began here with another job, or its plan is lost: submit the job anew");
+    if (run.plan != null && !run.plan.job().equals(job.hex())) {
+      throw usage("this run began here with another job: submit the job anew");
     }
     boolean isNew = run.plan == null;
     Plan plan = isNew ? plan(terms, job.hex()) : run.plan;
@@ -487,7 +523,9 @@ public final class PrivacyAccount {
 
   /** The noise of a new evaluation. */
   synchronized double judgeNoise(TaskId task) {
-    return run(task.runId()).plan.judgeSigma();
+    double sigma = run(task.runId()).plan.judgeSigma();
+    requireFit(Line.judge(task, sigma, LogEntry.NOTHING, 0, 0));
+    return sigma;
   }
 
   /** Charges a release, durably, before it leaves; what does not fit is not written. */
@@ -543,12 +581,9 @@ public final class PrivacyAccount {
   private boolean isClockSteady() {
     long now = clock.millis();
     return file == null
-        || (now + DAY_MILLIS >= newestMillis
-            && Math.abs(
-                    now
-                        - openedMillis
-                        - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - openedNanos))
-                <= DAY_MILLIS);
+        || Math.abs(
+                now - openedMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - openedNanos))
+            <= DAY_MILLIS;
   }
 
   private void requireSteadyClock() {
@@ -608,11 +643,6 @@ public final class PrivacyAccount {
       file.append(line, clock.instant().truncatedTo(ChronoUnit.SECONDS));
     }
     run(line.run()).add(line);
-  }
-
-  private void count(Line line) {
-    run(line.run()).add(line);
-    newestMillis = Instant.parse(line.at()).toEpochMilli();
   }
 
   private Run run(String name) {

@@ -47,7 +47,7 @@ final class SiteCertificate {
   private final Clock clock;
   private final ClientPorts.Timer timer;
   private final Function<SslContext, CompletableFuture<CertificateAnswer>> renewal;
-  private TlsMaterial material;
+  private volatile TlsMaterial material;
   private SslContext context;
   private X509Certificate coordinator; // of the last connection
   private Runnable cancelLook = () -> {};
@@ -66,6 +66,11 @@ final class SiteCertificate {
     this.timer = timer;
     this.renewal = renewal;
     use(identity.material());
+  }
+
+  /** When it expires; on any thread. */
+  Instant end() {
+    return Certificates.end(material.chain().get(0));
   }
 
   /** For the next connection. */
@@ -113,7 +118,7 @@ final class SiteCertificate {
 
   private void answered(CertificateAnswer answer, Throwable failure) {
     asking = false;
-    Instant end = Certificates.end(material.chain().get(0));
+    Instant end = end();
     try {
       if (failure != null) {
         throw failed(String.valueOf(failure.getMessage()), failure);

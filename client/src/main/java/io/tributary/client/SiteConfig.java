@@ -42,6 +42,7 @@ import java.util.Map;
  * @param tokenizer a Hugging Face {@code tokenizer.json} on this site's disk; null for bytes alone
  * @param trainers of networks that are not of the family
  * @param privacy the budget of this site's records; null for no bound
+ * @param admin where the site's page and metrics are; null for a free port
  */
 public record SiteConfig(
     Coordinator coordinator,
@@ -53,7 +54,8 @@ public record SiteConfig(
     SiteTraining training,
     String tokenizer,
     List<TrainerRules> trainers,
-    SiteBudget privacy) {
+    SiteBudget privacy,
+    Admin admin) {
   private static final int MAX_TRAINERS = 64;
 
   /**
@@ -135,6 +137,15 @@ public record SiteConfig(
     }
   }
 
+  /** The port of the site's page, on loopback; 0 takes a free one. */
+  public record Admin(Integer port) {
+    /** Checks it. */
+    public Admin {
+      required("admin.port", port);
+      Checks.range("admin.port", port, 0, 65_535);
+    }
+  }
+
   /** A site without a budget. */
   public SiteConfig(
       Coordinator coordinator,
@@ -146,7 +157,8 @@ public record SiteConfig(
       SiteTraining training,
       String tokenizer,
       List<TrainerRules> trainers) {
-    this(coordinator, tls, home, data, policy, reconnect, training, tokenizer, trainers, null);
+    this(
+        coordinator, tls, home, data, policy, reconnect, training, tokenizer, trainers, null, null);
   }
 
   /** Fills defaults and checks that everything is there. */
@@ -205,7 +217,17 @@ public record SiteConfig(
   /** The same with other choices of its training. */
   SiteConfig withTraining(SiteTraining other) {
     return new SiteConfig(
-        coordinator, tls, home, data, policy, reconnect, other, tokenizer, trainers, privacy);
+        coordinator,
+        tls,
+        home,
+        data,
+        policy,
+        reconnect,
+        other,
+        tokenizer,
+        trainers,
+        privacy,
+        admin);
   }
 
   /** {@link #home} as a path. */
@@ -233,7 +255,8 @@ public record SiteConfig(
         training,
         tokenizer == null ? null : resolve(directory, tokenizer),
         trainers.stream().map(trainer -> trainer.resolvedAgainst(directory)).toList(),
-        privacy);
+        privacy,
+        admin);
   }
 
   private static String resolve(Path directory, String path) {

@@ -237,7 +237,9 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
 
   /** Whether a home has yet to get its spend file; from then on, one that is missing is lost. */
   static boolean lacksAccount(Path home) {
-    return isNewOrOlder(home) && new SpendFile(home).isUnmade();
+    boolean usedWithoutLayout =
+        Files.notExists(home.resolve(LAYOUT)) && Files.exists(at(home).receipts());
+    return isNewOrOlder(home) && !usedWithoutLayout && new SpendFile(home).isUnmade();
   }
 
   private static boolean isNewOrOlder(Path home) {

@@ -234,7 +234,7 @@ final class SiteLog {
 
   // ---- reading ----
 
-  private LogChain chain(String run) throws IOException {
+  LogChain chain(String run) throws IOException {
     LogChain known = open.get(run);
     if (known != null) {
       return known;

@@ -22,6 +22,8 @@ import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -214,9 +216,10 @@ final class SpendFile {
       reading = directory.resolve("split");
       secret = BoundedFile.read(reading, SECRET_BYTES);
       if (!head.endsWith(" " + Sha256.hex(secret) + "\n")) {
-        throw new IOException("it is not what the file head beside it says");
+        throw new IOException("or else the file head beside it: the two do not agree");
       }
       reading = file;
+      Set<Path> planned = new LinkedHashSet<>();
       boolean reached = head.equals(head());
       for (int end = 0; end < all.length; end++) {
         if (all[end] == '\n') {
@@ -226,6 +229,9 @@ final class SpendFile {
             throw new IOException("its chain is broken before line " + (lines + 1));
           }
           releases.accept(line);
+          if (!line.kind().equals(Line.MISSING)) {
+            planned.add(directory.resolve("runs").resolve(line.run() + ".json"));
+          }
           advance(json);
           reached |= head.equals(head());
         }
@@ -235,13 +241,14 @@ final class SpendFile {
             "its end is cut off or changed, by what the file head beside it says");
       }
       if (!Files.notExists(directory.resolve("runs"))) {
-        for (Path plan : SiteHome.newestFirst(directory.resolve("runs"), "*.json")) {
-          reading = plan;
-          plans.accept(
-              plan.getFileName().toString().replaceFirst("\\.json$", ""),
-              ConfigReader.readJson(
-                  Outbox.unsealed(BoundedFile.read(plan, MAX_SMALL_BYTES)), Plan.class, "it"));
-        }
+        planned.addAll(SiteHome.newestFirst(directory.resolve("runs"), "*.json"));
+      }
+      for (Path plan : planned) {
+        reading = plan;
+        plans.accept(
+            plan.getFileName().toString().replaceFirst("\\.json$", ""),
+            ConfigReader.readJson(
+                Outbox.unsealed(BoundedFile.read(plan, MAX_SMALL_BYTES)), Plan.class, "it"));
       }
       return secret.clone();
     } catch (IOException | Outbox.DamagedException | RuntimeException e) {

@@ -211,6 +211,18 @@ final class TaskAdmission {
               "%d of %d records are copies of others, and each is protected by itself: if they are one person's, state data.person"
                   .formatted(records.records().copies(), records.records().count())));
     }
+    if (records.records().nameless() > 0) {
+      findings.add(
+          new DataProblem(
+              DataProblem.Severity.WARNING,
+              null,
+              null,
+              "%d rows have a gap in %s and are not used; the others are of %d persons"
+                  .formatted(
+                      records.records().nameless(),
+                      site.data().person(),
+                      records.records().count())));
+    }
     return findings;
   }
 

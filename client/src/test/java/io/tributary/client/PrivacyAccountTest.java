@@ -223,12 +223,7 @@ class PrivacyAccountTest {
         assertThat(file).hasBinaryContent(damaged);
       }
       Files.delete(file);
-      assertThatThrownBy(
-              () -> {
-                start();
-                judge(1);
-              })
-          .hasMessageMatching(".*(" + name + " is missing|plan is lost).*");
+      assertThatThrownBy(this::start).hasMessageContaining(name + " is missing");
       Files.write(file, sound);
     }
     assertThat(start()).isPresent();
@@ -257,8 +252,8 @@ class PrivacyAccountTest {
     assertThatThrownBy(() -> train(RUN, 2, 1)).hasMessageContaining("clock has jumped");
     storage.tidy(SITE, false, null);
     days.set(-2);
-    assertThat(start()).isPresent();
     assertThatThrownBy(() -> train(RUN, 2, 1)).hasMessageContaining("clock has jumped");
+    assertThat(start()).isPresent();
     days.set(40);
     start();
     storage.tidy(SITE, false, null);
@@ -268,6 +263,8 @@ class PrivacyAccountTest {
   @Test
   void onlyAnOlderHomeGetsASpendFile() throws IOException {
     ScratchDirectory.deleteTree(home.resolve("privacy"));
+    assertThatThrownBy(this::start).hasMessageContaining("spend is missing");
+    Files.delete(home.resolve("layout"));
     assertThatThrownBy(this::start).hasMessageContaining("spend is missing");
     Files.writeString(home.resolve("layout"), "tributary-site-2\n");
     start();

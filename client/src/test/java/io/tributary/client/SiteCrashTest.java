@@ -92,7 +92,9 @@ final class SiteCrashTest {
 
     assertThat(world.reached)
         .containsExactlyElementsOf(
-            EnumSet.range(CrashMoment.MODEL_RECEIVED, CrashMoment.OUTBOX_ERASED));
+            EnumSet.range(CrashMoment.MODEL_RECEIVED, CrashMoment.OUTBOX_ERASED).stream()
+                .filter(moment -> moment != CrashMoment.SPEND_RECORDED)
+                .toList()); // its job is not private
   }
 
   @ParameterizedTest
@@ -183,10 +185,10 @@ final class SiteCrashTest {
       world.settle();
 
       assertThat(log.lines())
-          .filteredOn(line -> line.contains("OUTCOME_CODE_LATE"))
+          .filteredOn(line -> line.contains(": late ("))
           .singleElement()
           .asString()
-          .contains("leaves the outbox: OUTCOME_CODE_LATE (round closed)");
+          .contains("leaves the outbox: late (round closed)");
     }
     assertThat(outbox(world)).isEmpty();
     assertThat(receipt(world, 1)).doesNotExist();

@@ -55,6 +55,11 @@ public final class AdminClient implements JobReader {
     return List.of(as(get("/v1/rounds"), RoundRecord[].class));
   }
 
+  /** How many browsers show the page now. */
+  public int viewers() {
+    return get("/v1/viewers").asInt();
+  }
+
   /** Submits a job. */
   public JobView submit(JobSpec job) {
     return as(post("/v1/jobs", job.toJson()), JobView.class);

@@ -1,41 +1,37 @@
 package io.tributary.coordinator;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.store.DurableFiles;
+import io.tributary.common.page.Metrics;
+import io.tributary.common.page.PageServer;
+import io.tributary.common.page.PageServer.Answer;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
-import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.ledger.NewestMap;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.SecureRandom;
-import java.util.HexFormat;
-import java.util.Locale;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * What the person who runs the coordinator can ask it and have it do: JSON over HTTP, on loopback
- * only, for whoever can read the owner-only token file.
+ * only, behind a {@link PageServer}, which also gets its page and metrics here.
  *
  * <pre>
  * GET  /v1/status              {@link JobStatus} of the running job, or else of the newest
@@ -43,7 +39,7 @@ import java.util.concurrent.TimeoutException;
  * GET  /v1/jobs                list of {@link JobView}
  * POST /v1/jobs                a job as YAML or JSON text → 201 and its {@link JobView}
  * GET  /v1/jobs/NAME           {@link JobDetails}
- * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON
+ * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
  * POST /v1/jobs/NAME/pause     → 200 and its {@link JobView}; 202 when it will take a while
  * POST /v1/jobs/NAME/resume
  * POST /v1/jobs/NAME/stop
@@ -56,151 +52,117 @@ import java.util.concurrent.TimeoutException;
  * <p>An error is an object with {@code error}, a sentence, and {@code kind}, a {@link
  * UserErrorException.Kind} in lower case.
  */
-final class AdminServer implements AutoCloseable {
-  private static final int TOKEN_BYTES = 32;
-  private static final int THREADS = 2;
-  private static final int BACKLOG_CONNECTIONS = 16;
-  private static final String REQUEST_SECONDS = "10";
-  private static final String BEARER = "Bearer ";
-
+final class AdminServer implements PageServer.Subject {
   private static final long ANSWER_TIMEOUT_MILLIS = 2_000;
   private static final long CHANGE_TIMEOUT_MILLIS = 5_000;
   private static final ObjectMapper JSON = JsonMapper.builder().build();
 
-  private final HttpServer http;
-  private final ExecutorService threads;
-  private final byte[] token;
+  /** Jobs whose sheets are remembered. */
+  private static final int MAX_SHEETS = 4;
+
   private final Jobs jobs;
   private final Sites sites;
+  private final Function<String, JobSheet> newSheet;
+  private final BooleanSupplier ready;
+  private final Map<String, JobSheet> sheets = new NewestMap<>(MAX_SHEETS);
+  private final Map<JobView, JobStatus> resting =
+      Collections.synchronizedMap(new NewestMap<>(MAX_SHEETS));
 
-  private AdminServer(HttpServer http, byte[] token, Jobs jobs, Sites sites) {
-    this.http = http;
-    this.token = token;
+  AdminServer(Jobs jobs, Sites sites, Function<String, JobSheet> newSheet, BooleanSupplier ready) {
     this.jobs = jobs;
     this.sites = sites;
-    this.threads =
-        Executors.newFixedThreadPool(
-            THREADS,
-            task -> {
-              Thread thread = new Thread(task, "coordinator-admin");
-              thread.setDaemon(true);
-              return thread;
-            });
-  }
-
-  /**
-   * Writes a new token and listens.
-   *
-   * @param port 0 takes a free one
-   * @param jobs answers requests about jobs
-   * @param sites answers requests about sites
-   * @throws UserErrorException when the port is taken
-   */
-  static AdminServer start(Path home, int port, Jobs jobs, Sites sites) throws IOException {
-    // The JDK's server has no time limits of its own: without them a half-sent request holds a
-    // thread for good. Read once, before its first use in the process.
-    setIfAbsent("sun.net.httpserver.maxReqTime", REQUEST_SECONDS);
-    setIfAbsent("sun.net.httpserver.maxRspTime", REQUEST_SECONDS);
-    byte[] secret = new byte[TOKEN_BYTES];
-    new SecureRandom().nextBytes(secret);
-    byte[] token = HexFormat.of().formatHex(secret).getBytes(StandardCharsets.US_ASCII);
-    HttpServer http;
-    try {
-      http =
-          HttpServer.create(
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BACKLOG_CONNECTIONS);
-    } catch (IOException e) {
-      throw new UserErrorException(
-          UserErrorException.Kind.FAILED,
-          "cannot listen on the admin port %s: %s; choose another admin.port, or 0 for a free one"
-              .formatted(port, e.getMessage()),
-          e);
-    }
-    DurableFiles.writeOwnerOnly(CoordinatorHome.adminToken(home), token);
-    AdminServer server = new AdminServer(http, token, jobs, sites);
-    http.setExecutor(server.threads);
-    http.createContext("/", exchange -> server.answer(exchange));
-    http.start();
-    return server;
-  }
-
-  private static void setIfAbsent(String property, String value) {
-    if (System.getProperty(property) == null) {
-      System.setProperty(property, value);
-    }
-  }
-
-  int port() {
-    return http.getAddress().getPort();
-  }
-
-  private void answer(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      Answer answer;
-      if (isAuthorised(exchange.getRequestHeaders().getFirst("Authorization"))) {
-        answer =
-            answer(
-                exchange.getRequestMethod(),
-                exchange.getRequestURI().getPath(),
-                exchange.getRequestBody());
-      } else {
-        exchange.getResponseHeaders().set("WWW-Authenticate", "Bearer");
-        answer = Answer.error(401, "the bearer token in the home's admin-token file is needed");
-      }
-      if (answer.allow() != null) {
-        exchange.getResponseHeaders().set("Allow", answer.allow());
-      }
-      exchange.getResponseHeaders().set("Content-Type", "application/json");
-      exchange.getResponseHeaders().set("Cache-Control", "no-store");
-      byte[] body = answer.json().getBytes(StandardCharsets.UTF_8);
-      exchange.sendResponseHeaders(answer.code(), body.length);
-      exchange.getResponseBody().write(body);
-    }
-  }
-
-  private boolean isAuthorised(String header) {
-    if (header == null || !header.startsWith(BEARER)) {
-      return false;
-    }
-    byte[] given = header.substring(BEARER.length()).strip().getBytes(StandardCharsets.US_ASCII);
-    return MessageDigest.isEqual(given, token); // takes the same time wherever they differ
+    this.newSheet = newSheet;
+    this.ready = ready;
   }
 
   @Override
-  public void close() {
-    http.stop(0);
-    threads.shutdownNow();
+  public boolean isReady() {
+    return ready.getAsBoolean() && PageServer.soon(sites.lastWords()) != null;
   }
 
-  // ---- the requests, without HTTP's own matters ----
+  @Override
+  public Sheet sheet(String wanted) {
+    var words = sites.lastWords();
+    List<JobView> all = PageServer.soon(jobs.list());
+    return all.stream()
+        .filter(job -> job.job().equals(wanted))
+        .findFirst()
+        .or(() -> watched(all).stream().findFirst())
+        .map(
+            job ->
+                sheets
+                    .computeIfAbsent(job.job(), newSheet)
+                    .live(job, status(job), all, PageServer.soon(words)))
+        .orElseGet(() -> JobSheet.withoutJobs(PageServer.soon(words)));
+  }
 
-  /**
-   * What is sent back.
-   *
-   * @param code of HTTP
-   * @param json the body
-   * @param allow the methods that a path knows, when it was another; null otherwise
-   */
-  private record Answer(int code, String json, String allow) {
-    static Answer of(int code, Object body) {
-      try {
-        return new Answer(code, JSON.writeValueAsString(body), null);
-      } catch (JsonProcessingException e) {
-        throw new IllegalStateException("cannot write " + body.getClass() + " as JSON", e);
-      }
+  /** The jobs that run, or else the newest. */
+  private static List<JobView> watched(List<JobView> all) {
+    List<JobView> running = all.stream().filter(job -> job.state().equals("running")).toList();
+    return running.isEmpty() ? all.subList(Math.max(0, all.size() - 1), all.size()) : running;
+  }
+
+  /** That of a job at rest is read from the ledger, so only once. */
+  private JobStatus status(JobView job) {
+    Function<JobView, JobStatus> ask = any -> PageServer.soon(jobs.show(job.job())).status();
+    return job.state().equals("running") ? ask.apply(job) : resting.computeIfAbsent(job, ask);
+  }
+
+  @Override
+  public void measure(Metrics into, boolean siteNames) {
+    List<JobView> all = PageServer.soon(jobs.list());
+    SortedMap<String, Sites.LastWord> words = PageServer.soon(sites.lastWords());
+    for (JobState each : JobState.values()) {
+      String state = JobViews.label(each);
+      into.gauge(
+          "jobs",
+          "Jobs in each state",
+          all.stream().filter(job -> job.state().equals(state)).count(),
+          "state",
+          state);
     }
-
-    static Answer error(int code, String message) {
-      return error(code, UserErrorException.Kind.FAILED, message);
+    into.gauge(
+        "connected.sites",
+        "Sites that are connected",
+        words.values().stream().filter(Sites.LastWord::connected).count());
+    if (siteNames) {
+      words.forEach(
+          (site, word) ->
+              into.gauge(
+                  "site.silence.seconds",
+                  "Since the last word of a site",
+                  word.seconds(),
+                  "site",
+                  site));
     }
-
-    static Answer error(int code, UserErrorException.Kind kind, String message) {
-      return of(code, Map.of("error", message, "kind", kind.name().toLowerCase(Locale.ROOT)));
-    }
-
-    static Answer onlyMethods(String methods) {
-      Answer error = error(405, "only " + methods + " is known for this path");
-      return new Answer(405, error.json(), methods);
+    for (JobView job : watched(all)) {
+      JobStatus status = status(job);
+      String[] run = {"run", job.runId()}; // Prometheus has the label job for itself
+      into.gauge("published.rounds", "Rounds that are done", job.round(), run);
+      into.gauge("planned.rounds", "Rounds of the job", job.rounds(), run);
+      into.counter("received.bytes", "From sites", status.bytesUp(), run);
+      into.counter("sent.bytes", "To sites", status.bytesDown(), run);
+      status.history().stream()
+          .reduce((earlier, later) -> later)
+          .ifPresent(
+              last -> {
+                into.gauge("round.duration.seconds", "Of the last round", last.seconds(), run);
+                into.gauge(
+                    "round.overhead.seconds",
+                    "Of the last round, while no site worked",
+                    last.overheadSeconds(),
+                    run);
+                into.gauge(
+                    "round.dropped.sites",
+                    "Asked in the last round, but not in its model",
+                    last.sites().size() - JobSheet.updates(last),
+                    run);
+                into.gauge(
+                    "held.out.loss",
+                    "Of the last round: nats, or the squared error of a scaled number",
+                    last.heldOut() == null ? null : last.heldOut().loss(),
+                    run);
+              });
     }
   }
 
@@ -209,7 +171,8 @@ final class AdminServer implements AutoCloseable {
     Answer answer() throws IOException;
   }
 
-  private Answer answer(String method, String path, InputStream body) throws IOException {
+  @Override
+  public Answer answer(String method, String path, InputStream body) throws IOException {
     Map<String, Action> methods = methods(path, body);
     if (methods.isEmpty()) {
       return Answer.error(
@@ -242,6 +205,8 @@ final class AdminServer implements AutoCloseable {
       case "/v1/jobs/NAME" -> Map.of("GET", () -> seen(jobs.show(name)));
       case "/v1/jobs/NAME/spec" ->
           Map.of("GET", () -> seen(jobs.spec(name).thenApply(AdminServer::canonical)));
+      case "/v1/jobs/NAME/yaml" ->
+          Map.of("GET", () -> seen(jobs.spec(name).thenApply(ConfigReader::toYaml)));
       case "/v1/jobs/NAME/pause" -> Map.of("POST", () -> change(name, jobs.pause(name)));
       case "/v1/jobs/NAME/resume" -> Map.of("POST", () -> change(name, jobs.resume(name)));
       case "/v1/jobs/NAME/stop" -> Map.of("POST", () -> change(name, jobs.stop(name)));

@@ -225,6 +225,11 @@ final class ConnectedSites {
     return link != null && link.connection == connection;
   }
 
+  /** How long ago a connected site's last frame came. */
+  long silentMillis(SiteName site) {
+    return links.get(site).connection.silentMillis();
+  }
+
   /** Where a site is connected from, if it is. */
   Optional<String> addressOf(SiteName site) {
     return Optional.ofNullable(links.get(site)).map(Link::address);

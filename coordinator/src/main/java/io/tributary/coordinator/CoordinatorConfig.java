@@ -137,7 +137,7 @@ public record CoordinatorConfig(
     }
 
     /** The federation's root. */
-    Path rootFile() {
+    public Path rootFile() {
       return file(ca, CertificateFiles.ROOT);
     }
 

@@ -4,6 +4,7 @@ import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.HostNames;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.CertificateFiles;
@@ -65,7 +66,8 @@ public final class CoordinatorServer implements AutoCloseable {
   private final CoordinatorHome home;
   private final CoordinatorCore core;
   private final WireServer wire;
-  private final AdminServer admin;
+  private final PageServer admin;
+  private volatile boolean serving;
   private boolean closed; // guarded by this
 
   /**
@@ -120,7 +122,15 @@ public final class CoordinatorServer implements AutoCloseable {
       examine(core);
       ledger.beginWriting(); // from here on the home is changed
       admin =
-          part(AdminServer.start(home.path(), config.admin().port(), core.jobs(), core.sites()));
+          part(
+              PageServer.start(
+                  home.path(),
+                  config.admin().port(),
+                  new AdminServer(
+                      core.jobs(),
+                      core.sites(),
+                      name -> new JobSheet(ledger, name, own.root()),
+                      () -> serving && !core.failed().isDone())));
       wire =
           part(
               WireServer.start(
@@ -134,6 +144,7 @@ public final class CoordinatorServer implements AutoCloseable {
       desk.watch(wire, core.sites()::revoked);
       home.publishEndpoint(wire.port(), admin.port());
       core.start();
+      serving = true;
       started = true;
     } finally {
       if (!started) {
@@ -315,6 +326,7 @@ public final class CoordinatorServer implements AutoCloseable {
       }
       closed = true;
     }
+    serving = false;
     core.suspend("the coordinator is stopping");
     try {
       var unused = core.idle().get(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ProtocolException;
@@ -20,6 +21,7 @@ import io.tributary.common.wire.v1.Refusal;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.store.EjectedSites;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -63,6 +65,8 @@ final class Sites {
 
   private final Map<Long, Check> checks = new HashMap<>();
   private long lastCheck;
+  private final Map<SiteName, Long> lastHeardMillis =
+      new NewestMap<>(LogEntry.MAX_SITES); // of those that left
   private final Map<SiteName, Integer> violations = new HashMap<>();
   private final Map<SiteName, Runnable> probations = new HashMap<>(); // each cancels its timer
   private final Executor owner;
@@ -96,6 +100,27 @@ final class Sites {
   /** Completes when the site may open its connection; fails with a {@link ProtocolException}. */
   CompletableFuture<Void> admit(Caller caller) {
     return OwnerThread.ask(owner, () -> connected.makeRoom(caller, timer));
+  }
+
+  /** How long ago a site was heard. */
+  record LastWord(boolean connected, long seconds) {}
+
+  /** Of every site that this process has seen, by name. */
+  CompletableFuture<SortedMap<String, LastWord>> lastWords() {
+    return ask(
+        () -> {
+          SortedMap<String, LastWord> words = new TreeMap<>();
+          lastHeardMillis.forEach(
+              (site, at) ->
+                  words.put(site.value(), new LastWord(false, (timer.nowMillis() - at) / 1_000)));
+          connected
+              .names()
+              .forEach(
+                  site ->
+                      words.put(
+                          site.value(), new LastWord(true, connected.silentMillis(site) / 1_000)));
+          return words;
+        });
   }
 
   /** Every site that is connected or ejected, by name. */
@@ -342,6 +367,7 @@ final class Sites {
   }
 
   private void left(SiteName site, WireConnection connection, boolean brokeProtocol) {
+    lastHeardMillis.put(site, timer.nowMillis() - connection.silentMillis());
     if (connected.closed(site, connection)) {
       active.disconnected(site);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.PageServer;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.IOException;
@@ -57,11 +58,11 @@ class AdminServerTest {
   @TempDir Path home;
   private final HttpClient http = HttpClient.newHttpClient();
   private final FakeDesk desk = new FakeDesk();
-  private AdminServer server;
+  private PageServer server;
 
   @BeforeEach
   void start() throws IOException {
-    server = AdminServer.start(home, 0, desk, null);
+    server = PageServer.start(home, 0, new AdminServer(desk, null, null, null));
   }
 
   @AfterEach
@@ -211,7 +212,7 @@ class AdminServerTest {
   @Test
   void namesAPortInUse() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      assertThatThrownBy(() -> AdminServer.start(home, taken.getLocalPort(), desk, null))
+      assertThatThrownBy(() -> PageServer.start(home, taken.getLocalPort(), null))
           .isInstanceOf(UserErrorException.class)
           .hasMessageContaining("admin port " + taken.getLocalPort());
     }

@@ -4,8 +4,10 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.job.NextSteps;
+import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.PageLink;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
@@ -13,6 +15,7 @@ import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LocalFederation;
@@ -36,6 +39,7 @@ import java.util.stream.Stream;
  */
 abstract class Demo<R> {
   private static final long POLL_MILLIS = 200;
+  private static final long PAGE_SECONDS = 20;
   private static final Duration LONGEST_START = Duration.ofMinutes(2);
   private static final Duration LONGEST_END = Duration.ofMinutes(1);
   private static final String ROUNDS_FILE = "rounds.jsonl";
@@ -117,23 +121,20 @@ abstract class Demo<R> {
     try (LocalFederation federation = new LocalFederation(home, Launcher.of(distribution))) {
       scratch.ifPresent(own -> own.endFirst(federation::close));
       ManagedProcess coordinator = federation.startCoordinator();
+      showPage(federation, coordinator);
       List<String> clients = startSites(federation);
       RoundTable table = new RoundTable(out, unit, JobSpec.read(home.job()).objective());
       table.header();
       LiveLine.show(JobLine.of(federation.admin(), home.sites().size()));
-      long startDeadline = System.nanoTime() + LONGEST_START.toNanos();
-      boolean answered = false;
+
       while (coordinator.alive()) {
         Optional<JobStatus> status = Optional.empty();
         try {
           status = Optional.of(federation.admin().status());
-          answered = true;
+
           table.show(status.get().history());
         } catch (UserErrorException e) {
-          // Not up yet, or just gone; the loop's two bounds decide which.
-          if (!answered && System.nanoTime() > startDeadline) {
-            throw failed("the coordinator does not answer: " + e.getMessage(), coordinator);
-          }
+          // busy, or just gone: the loop's condition decides which
         }
         look(federation, status).ifPresent(table::note);
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -149,6 +150,34 @@ abstract class Demo<R> {
       }
       return summary;
     }
+  }
+
+  /** Prints the link. A person gets time to follow it: a demo may be over in seconds. */
+  private void showPage(LocalFederation federation, ManagedProcess coordinator)
+      throws IOException, InterruptedException {
+    Path home = federation.home().coordinatorHome();
+    LiveLine.show("starts a coordinator");
+    for (long end = System.nanoTime() + LONGEST_START.toNanos();
+        !CoordinatorHome.isInhabited(home); ) {
+      if (coordinator.await(Duration.ofMillis(POLL_MILLIS / 4)) || System.nanoTime() > end) {
+        throw failed("the coordinator does not answer", coordinator);
+      }
+    }
+    PageLink.tell(out, home, options.open);
+    if (PageLink.onTerminal()) {
+      LiveLine.show(
+          () ->
+              Activity.waiting(
+                  "waits until you open the link or press Enter, " + PAGE_SECONDS + " s at most"));
+      for (long waited = 0;
+          waited < PAGE_SECONDS * 1_000
+              && federation.admin().viewers() == 0
+              && System.in.available() == 0;
+          waited += POLL_MILLIS) {
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+    }
+    say("");
   }
 
   private static JobSummary summary(ManagedProcess coordinator) {

@@ -15,4 +15,7 @@ abstract class DemoOptions {
   final boolean kept() {
     return keep || home != null;
   }
+
+  @Option(names = "--open", description = "Open the live page in a browser.")
+  boolean open;
 }

@@ -97,7 +97,7 @@ public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds
                 shown.at(
                     "simulates: percent",
                     (100L * before + 100L * line.round() / job.rounds())
-                        / (SEEDS * epsilons.size()),
+                        / ((long) SEEDS * epsilons.size()),
                     100);
               }
             };

@@ -8,6 +8,7 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import javax.crypto.Mac;
@@ -18,6 +19,11 @@ import javax.crypto.spec.SecretKeySpec;
  * stands. Nothing that a job reads has a part in that. Safe on any thread.
  */
 public final class Records {
+  /** The person of a row that names none. */
+  private static final long NOBODY = 0;
+
+  private final boolean persons;
+  private final long nameless;
   private final long[] names; // of each record
   private final int[] earlier; // equal records before it
   private final int[][] rows;
@@ -35,24 +41,52 @@ public final class Records {
    * @param persons whether rows of one name are one record
    */
   public Records(long[] ofRows, boolean persons) {
-    long[] sorted = LongStream.of(ofRows).sorted().distinct().toArray();
+    this.persons = persons;
+    long[] sorted =
+        LongStream.of(ofRows)
+            .filter(name -> !persons || name != NOBODY)
+            .sorted()
+            .distinct()
+            .toArray();
     int[] group =
         LongStream.of(ofRows).mapToInt(name -> Arrays.binarySearch(sorted, name)).toArray();
     int[] sizes = new int[sorted.length];
     int[] before = new int[ofRows.length];
-    Arrays.setAll(before, row -> sizes[group[row]]++);
+    Arrays.setAll(before, row -> group[row] < 0 ? 0 : sizes[group[row]]++);
+    this.nameless = IntStream.of(group).filter(found -> found < 0).count();
     this.names = persons ? sorted : ofRows.clone();
     this.earlier = persons ? new int[sorted.length] : before;
     this.rows = new int[names.length][];
     Arrays.setAll(rows, record -> new int[persons ? sizes[record] : 1]);
     for (int row = 0; row < ofRows.length; row++) {
-      rows[persons ? group[row] : row][persons ? before[row] : 0] = row;
+      if (group[row] >= 0) {
+        rows[persons ? group[row] : row][persons ? before[row] : 0] = row;
+      }
     }
   }
 
   /** The first 64 bits of a text's SHA-256. */
   static long name(String text) {
     return ByteBuffer.wrap(Sha256.begin().digest(text.getBytes(StandardCharsets.UTF_8))).getLong();
+  }
+
+  /** The name of a person, whatever its case and its spaces: two names would be two records. */
+  static long person(String text) {
+    return text == null || Table.isGap(text.strip())
+        ? NOBODY
+        : name(Table.key(text.replaceAll("(?U)\\s", "")).toLowerCase(Locale.ROOT));
+  }
+
+  /** Whether a record is a person. */
+  public boolean arePersons() {
+    return persons;
+  }
+
+  /**
+   * Rows that name no person. They are in no record, since each may belong to one that is there.
+   */
+  public long nameless() {
+    return nameless;
   }
 
   /** How many records there are. */

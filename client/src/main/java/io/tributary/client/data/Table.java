@@ -193,7 +193,10 @@ public final class Table {
                 record.append(found.get(c)).append('\0').append(cells[c].strip()).append('\0');
               }
             }
-            hashes.add(Records.name(record.toString()));
+            hashes.add(
+                source.person() == null
+                    ? Records.name(record.toString())
+                    : Records.person(cells[naming[0]]));
             String[] all = Arrays.copyOf(cells, names.size());
             Arrays.fill(all, cells.length, all.length, "");
             sink.row(file, line, all);

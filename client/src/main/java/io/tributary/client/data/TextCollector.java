@@ -104,7 +104,7 @@ final class TextCollector {
     if (problem == null && text.isBlank()) {
       countEmpty();
       if (person != null) {
-        personsOfEmpty.add(Records.name(person.strip()));
+        personsOfEmpty.add(Records.person(person));
       }
       return;
     }
@@ -117,7 +117,7 @@ final class TextCollector {
     if (problem != null) {
       problems.unreadable(file, line, problem);
     } else if (person != null) {
-      persons.add(Records.name(person.strip()));
+      persons.add(Records.person(person));
     }
   }
 

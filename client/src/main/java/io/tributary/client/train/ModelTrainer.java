@@ -6,6 +6,7 @@ import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
@@ -153,7 +154,16 @@ public final class ModelTrainer implements LocalTrainer {
       if (!site.holdsTable()) {
         throw new TaskRefusedException(TaskExamples.NO_TABLE);
       }
-      SiteData.TableRecords read = site.tableRecords(table);
+      SiteData.TableRecords read;
+      try {
+        read = site.tableRecords(table);
+      } catch (UserErrorException e) {
+        LOG.warn(
+            "job={} a private job reads the table anew, and cannot use the old: {}",
+            job.name(),
+            e.getMessage());
+        throw new TaskRefusedException("this site's table cannot be read now: its log says why", e);
+      }
       return new PrivateData(
           read.records(),
           read.reading().missingColumns(),

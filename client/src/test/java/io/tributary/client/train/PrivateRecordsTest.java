@@ -223,6 +223,10 @@ class PrivateRecordsTest {
         .as("with the empty text")
         .isEqualTo(600);
     for (JobSpec any : List.of(job, job(HEAD))) {
+      Records dirty =
+          data(any, "x,c,y,t\nN12,u,a,p\nn 12,u,a,q\nNA,u,a,r\n,u,a,s\n", ", person: x").records();
+      assertThat(dirty.count()).isOne();
+      assertThat(dirty.nameless()).isEqualTo(2);
       Records persons = data(any, rows, ", person: x").records();
       assertThat(persons.count()).isEqualTo(200);
       assertThat(List.of(persons.split(secret, any).training()))

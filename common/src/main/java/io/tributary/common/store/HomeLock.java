@@ -93,6 +93,8 @@ public final class HomeLock implements AutoCloseable {
             "%s belongs to user %s, who could not read what root writes there: put `runuser -u %2$s --` before this command"
                 .formatted(directory, owner));
       }
+    } catch (UnsupportedOperationException e) {
+      return; // a file system without owners
     } catch (IOException e) {
       throw unusable(directory, e);
     }

@@ -61,6 +61,11 @@ public interface WireConnection {
     return false;
   }
 
+  /** How long ago the last frame came, also after the end. */
+  default long silentMillis() {
+    return 0;
+  }
+
   /** Returns the peer's address. */
   SocketAddress remoteAddress();
 

@@ -58,6 +58,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
   private final SendingBudget budget;
   private final String address; // of the peer, for messages
   private volatile long bytesReceived;
+  private volatile long heardNanos = System.nanoTime();
   private volatile State state = State.SECURING;
 
   private ChannelHandlerContext context;
@@ -137,6 +138,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
         silentTicks = 0;
         bytesAtLastTick = decoder.bytesArrived();
         bytesReceived = decoder.bytesReceived();
+        heardNanos = System.nanoTime();
         receive((Frame) message);
       }
     } catch (RuntimeException e) {
@@ -492,6 +494,11 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     return refusing
         && (endCode == RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR
             || endCode == RefusalCode.REFUSAL_CODE_LIMIT_EXCEEDED);
+  }
+
+  @Override
+  public long silentMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos);
   }
 
   @Override

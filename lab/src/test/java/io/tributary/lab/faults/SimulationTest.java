@@ -200,6 +200,8 @@ class SimulationTest {
     all.addAll(EnumSet.allOf(FakeProcess.Death.class));
     all.addAll(EnumSet.allOf(io.tributary.lab.faults.disk.Survival.class));
     all.addAll(EnumSet.allOf(io.tributary.common.store.CrashMoment.class));
+    all.remove(
+        io.tributary.common.store.CrashMoment.SPEND_RECORDED); // of private jobs: KillCampaignIT
     assertThat(seen).containsAll(all);
   }
 }

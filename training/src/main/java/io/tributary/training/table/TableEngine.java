@@ -6,7 +6,6 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.random.CounterRandom;
-import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.Evaluation;
 import io.tributary.training.ParameterUpdate;
@@ -129,13 +128,14 @@ public final class TableEngine {
 
       @Override
       public void addGradient(int row, RandomGenerator random, NoisySum sum) {
-        if (!Double.isNaN(forward(row, random))) {
-          network.addClipped(
-              classWeights == null
-                  ? 1
-                  : classWeights.getOrDefault(classes.get((int) one[0][labelAt]), 1.0) / greatest,
-              sum);
-        }
+        boolean usable = !Double.isNaN(forward(row, random));
+        network.addClipped(
+            !usable
+                ? 0
+                : classWeights == null
+                    ? 1
+                    : classWeights.getOrDefault(classes.get((int) one[0][labelAt]), 1.0) / greatest,
+            sum);
       }
 
       @Override
@@ -146,9 +146,16 @@ public final class TableEngine {
       private double forward(int row, RandomGenerator dropout) {
         rows.source().read(row, one[0]);
         network.dropBy(dropout);
-        return FloatFile.firstNotFinite(one[0], 0, labelAt + 1) < 0
-            ? meanLoss(network, one, 1, null)
-            : Double.NaN;
+        boolean usable = true;
+        // A bad row is computed all the same: to skip it would show in the time.
+        for (int f = 0; f <= labelAt; f++) {
+          if (!Float.isFinite(one[0][f])) {
+            usable = false;
+            one[0][f] = 0;
+          }
+        }
+        double loss = meanLoss(network, one, 1, null);
+        return usable ? loss : Double.NaN;
       }
     };
   }

@@ -1,0 +1,63 @@
+package io.tributary.cli.progress;
+
+import io.tributary.common.config.OneLine;
+import io.tributary.common.page.PageServer;
+import io.tributary.common.store.DurableFiles;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+
+/** Tells people where a live page is. */
+public final class PageLink {
+  private PageLink() {}
+
+  /** Whether a person reads what is printed; else it may be a log, which must hold no code. */
+  public static boolean onTerminal() {
+    return Boolean.getBoolean("tributary.terminal");
+  }
+
+  /** Prints the link of the process that runs in a home, or in a log its bare address. */
+  public static void tell(PrintWriter out, Path home, boolean open) {
+    out.println(
+        "Watch it live: "
+            + (onTerminal() ? PageServer.link(home, true) : PageServer.address(home)));
+    out.flush();
+    if (open) {
+      open(out, home, true);
+    }
+  }
+
+  /**
+   * Has the desktop show the page. The code goes by a file: other users can read a command line.
+   */
+  public static void open(PrintWriter out, Path home, boolean mayChange) {
+    String system = System.getProperty("os.name");
+    String opener =
+        System.getenv()
+            .getOrDefault(
+                "BROWSER",
+                system.startsWith("Mac")
+                    ? "open"
+                    : system.startsWith("Windows") ? "explorer" : "xdg-open");
+    Path file = home.resolve("open.html").toAbsolutePath();
+    try {
+      DurableFiles.writeOwnerOnly(
+          file,
+          ("<!doctype html><meta http-equiv=refresh content='0;url="
+                  + PageServer.link(home, mayChange)
+                  + "'>")
+              .getBytes(StandardCharsets.UTF_8));
+      var unused =
+          new ProcessBuilder(opener, file.toString())
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start();
+    } catch (IOException e) {
+      out.println(
+          "No browser was opened ("
+              + OneLine.of(e.getMessage())
+              + "): open the link yourself, or name one in BROWSER.");
+    }
+  }
+}

@@ -1,0 +1,244 @@
+package io.tributary.client;
+
+import static io.tributary.common.page.Sheet.facts;
+import static io.tributary.common.page.Sheet.row;
+
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.page.Metrics;
+import io.tributary.common.page.PageServer;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.receipts.LogChain;
+import io.tributary.common.receipts.Receipt;
+import io.tributary.common.tls.SiteName;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * What a site's owner sees: what was asked, what would leave and has left, the budget, finished
+ * models.
+ */
+final class SitePage implements PageServer.Subject {
+  private static final int SHOWN = 20;
+
+  private final SiteConfig config;
+  private final ClientCore core;
+  private final SiteName site;
+  private final Supplier<Instant> certificateEnd;
+
+  SitePage(SiteConfig config, ClientCore core, SiteName site, Supplier<Instant> certificateEnd) {
+    this.config = config;
+    this.core = core;
+    this.site = site;
+    this.certificateEnd = certificateEnd;
+  }
+
+  @Override
+  public boolean isReady() {
+    return PageServer.soon(core.look((tasks, storage) -> tasks.isConnected()));
+  }
+
+  @Override
+  public Sheet sheet(String job) {
+    ClientStatus status = PageServer.soon(core.status());
+    return PageServer.soon(
+        core.look(
+            (tasks, storage) -> {
+              try {
+                return sheet(status, tasks, (HomeStorage) storage);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            }));
+  }
+
+  private Sheet sheet(ClientStatus status, ClientTasks tasks, HomeStorage storage)
+      throws IOException {
+    PrivacyAccount.Statement budget = storage.account(site).statement();
+    String doing =
+        switch (status.doing()) {
+          case CONNECTING -> "Not connected: it keeps trying";
+          case WAITING -> "Connected, waits for a task";
+          default ->
+              "Round " + status.round() + ", " + status.doing().name().toLowerCase(Locale.ROOT);
+        };
+    List<List<Object>> receipts = new ArrayList<>();
+    List<List<Object>> logs = new ArrayList<>();
+    for (Map.Entry<String, Integer> newest : storage.receipts().newestRounds(3).entrySet()) {
+      String run = newest.getKey();
+      for (Receipt receipt : storage.receipts().upTo(run, newest.getValue(), SHOWN)) {
+        receipts.add(
+            row(
+                run,
+                receipt.task().round(),
+                receipt.weight(),
+                receipt.committedAt().truncatedTo(ChronoUnit.SECONDS),
+                Cell.of(receipt.updateDigest().hex(), Look.CODE)));
+      }
+      LogChain chain = storage.log().chain(run);
+      logs.add(
+          row(
+              run,
+              storage.hasForked(run)
+                  ? Cell.of("THE COORDINATOR HAS SIGNED TWO HISTORIES", Look.BAD)
+                  : chain
+                      .last()
+                      .map(entry -> Cell.of("verified up to round " + entry.sequence(), Look.GOOD))
+                      .orElse(null),
+              chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
+    }
+    Path finished = SiteHome.at(config.homePath()).finished();
+    List<Path> models = Files.exists(finished) ? SiteHome.newestFirst(finished, "*") : List.of();
+    return new Sheet(
+        List.of(
+            new Sheet.Head(
+                "Site " + site,
+                new Cell(
+                    doing,
+                    tasks.isConnected() ? Look.PLAIN : Look.BAD,
+                    status.done(),
+                    Math.max(1, status.total())),
+                List.of(),
+                facts(
+                    "coordinator",
+                    config.coordinator().route(),
+                    "data",
+                    config.data() == null ? null : config.data().path(),
+                    "certificate until",
+                    certificateEnd.get(),
+                    "privacy budget",
+                    (budget.budget() == null
+                        ? "none: jobs without noise are taken too"
+                        : "epsilon " + Sheet.number(budget.budget())),
+                    "spent by private jobs",
+                    "epsilon "
+                        + Sheet.number(budget.spent())
+                        + " (delta "
+                        + PrivacyAccount.shown(budget.delta())
+                        + ")")),
+            new Sheet.Table(
+                "Finished models",
+                List.of("run", "directory, for tributary predict --model"),
+                models.stream()
+                    .filter(model -> Files.exists(model.resolve("model.json")))
+                    .limit(SHOWN)
+                    .map(model -> row(model.getFileName(), Cell.of(model, Look.CODE)))
+                    .toList()),
+            leaving(tasks.lastTerms()),
+            new Sheet.Table(
+                "What was asked last",
+                List.of("at", "run", "round", "task", "what became of it"),
+                tasks.asked().stream()
+                    .map(
+                        asked ->
+                            row(
+                                asked.at().truncatedTo(ChronoUnit.SECONDS),
+                                asked.task().runId(),
+                                asked.task().round(),
+                                asked.task().kind().name().toLowerCase(Locale.ROOT),
+                                asked.outcome()))
+                    .toList()),
+            new Sheet.Table(
+                "Updates that have left: the newest receipts",
+                List.of("run", "round", "weight", "signed at", "digest"),
+                receipts),
+            new Sheet.Table(
+                "Signed logs",
+                List.of("run", "signatures and chain", "hash, to compare by telephone"),
+                logs),
+            new Sheet.Table(
+                "Privacy spent",
+                List.of("run", "updates", "evaluations", "missing rounds", "epsilon"),
+                budget.runs().stream()
+                    .map(
+                        run ->
+                            row(
+                                run.run(),
+                                run.updates(),
+                                run.evaluations(),
+                                run.missingRounds(),
+                                run.epsilon()))
+                    .toList())));
+  }
+
+  private static Sheet.Section leaving(Optional<UpdateTerms> last) {
+    Map<String, Cell> facts =
+        last.map(
+                terms ->
+                    facts(
+                        "for job",
+                        terms.job().name(),
+                        "columns that it reads",
+                        terms.job().modelConfig() instanceof TableConfig table
+                            ? table.features().stream()
+                                .map(Feature::name)
+                                .collect(Collectors.joining(", ", "", ", " + table.label().name()))
+                            : null,
+                        "each round",
+                        "an update of "
+                            + terms.job().updateBytes()
+                            + " bytes, its weight "
+                            + terms.weight()
+                            + terms.job().trainingMetrics().stream()
+                                .map(name -> ", " + name)
+                                .collect(Collectors.joining()),
+                        "each evaluation",
+                        (terms.privacy() == null
+                                ? "the loss, and counts or sums of the answers, over "
+                                : "the loss with noise, over ")
+                            + terms.plan().evaluationExamples()
+                            + " examples",
+                        "noise",
+                        terms.privacy() == null
+                            ? Cell.of("none: an update can betray its records", Look.WARN)
+                            : Cell.of(
+                                "epsilon "
+                                    + Sheet.number(terms.job().privacy().epsilon())
+                                    + " for the whole job",
+                                Look.GOOD)))
+            .orElseGet(
+                () ->
+                    facts(
+                        "for a job",
+                        "none was taken since this start; tributary client explain tells"
+                            + " beforehand"));
+    facts.put("never", Cell.of("rows, texts, names of files, this site's key"));
+    return new Sheet.Facts("What would leave", facts);
+  }
+
+  @Override
+  public void measure(Metrics into, boolean siteNames) {
+    String[] labels = siteNames ? new String[] {"site", site.value()} : new String[0];
+    ClientStatus status = PageServer.soon(core.status());
+    PrivacyAccount.Statement budget =
+        PageServer.soon(core.look((tasks, storage) -> storage.account(site))).statement();
+    into.gauge("client.connections", "1 while it is connected", isReady() ? 1 : 0, labels);
+    into.gauge(
+        "client.task.progress.ratio",
+        "Of the task at hand",
+        (double) status.done() / Math.max(1, status.total()),
+        labels);
+    into.counter("client.received.bytes", "On this connection", status.bytesReceived(), labels);
+    into.counter("client.sent.bytes", "On this connection", status.bytesSent(), labels);
+    into.gauge("client.spent.epsilon", "By all private jobs", budget.spent(), labels);
+    into.gauge("client.budget.epsilon", "Of this site", budget.budget(), labels);
+    into.gauge(
+        "client.certificate.expiry.timestamp.seconds",
+        "When the certificate ends",
+        certificateEnd.get().getEpochSecond(),
+        labels);
+  }
+}

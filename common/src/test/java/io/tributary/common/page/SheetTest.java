@@ -1,0 +1,34 @@
+package io.tributary.common.page;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SheetTest {
+  @Test
+  void aStrangersTextIsNoMarkupAndNoFormula() {
+    Sheet.Table table =
+        new Sheet.Table(
+            "t", List.of("a", "b"), List.of(Sheet.row("=1+\"2\"|<b x='y'>![i](u)", -0.123456789)));
+    assertThat(table.html()).contains("=1+&quot;2&quot;|&lt;b x=&#39;y&#39;&gt;", "-0.1235");
+    assertThat(table.markdown()).contains("\\|&lt;b x='y'>!\\[i\\](u)");
+    assertThat(table.csv()).contains("\n\"'=1+\"\"2\"\"|", ",-0.123456789\n");
+  }
+
+  @Test
+  void aChartFitsAnyValuesAndJoinsOnlyWhatBelongsTogether() {
+    for (double value : new double[] {0, 1e-300, 0.5, 1e300}) {
+      Sheet.Series series =
+          new Sheet.Series(
+              "s",
+              List.of(
+                  new Sheet.Point(0, value, true),
+                  new Sheet.Point(1, value, true),
+                  new Sheet.Point(1_000_000, value, false)));
+      assertThat(new Sheet.Chart("c", false, List.of(series), List.of()).html())
+          .containsPattern("class=main d='M46 (\\d+)L46 \\1M284 \\1'")
+          .hasSizeLessThan(5_000);
+    }
+  }
+}

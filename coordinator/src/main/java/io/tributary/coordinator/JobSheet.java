@@ -1,0 +1,653 @@
+package io.tributary.coordinator;
+
+import static io.tributary.common.config.UserErrorException.usage;
+import static io.tributary.common.page.Sheet.facts;
+import static io.tributary.common.page.Sheet.row;
+
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.Scores;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Chart;
+import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.page.Sheet.Point;
+import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.page.Sheet.Series;
+import io.tributary.common.page.tensorboard.Event;
+import io.tributary.common.privacy.Accountant;
+import io.tributary.common.receipts.CertifiedVerifier;
+import io.tributary.common.receipts.LogChain;
+import io.tributary.common.receipts.StatementException;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.store.HomeLedger;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.ToDoubleFunction;
+import java.util.zip.CRC32C;
+
+/** One job for people: its live page, and its report. Used by one thread at a time. */
+public final class JobSheet {
+  /** More thin lines would hide each other. */
+  private static final int MOST_SITE_LINES = 32;
+
+  private static final int LIVE_ROUNDS = 10;
+  private static final int LIVE_JOBS = 120;
+  private static final int ENTRIES_AT_ONCE = 100;
+
+  /** A site that lives says so at least every ten seconds. */
+  private static final int QUIET_SECONDS = 12;
+
+  private final Ledger ledger;
+  private final JobRow row;
+  private final JobSpec job;
+  private final LogChain chain;
+  private final Sheet.Text yaml;
+  private String broken; // why the log does not verify
+
+  // Of the history that was drawn last.
+  private List<RoundRecord> history;
+  private List<Section> charts;
+  private Section rounds;
+  private Section log;
+  private String privacy;
+  private final Map<String, String> troubles = new HashMap<>(); // the newest of each site
+
+  JobSheet(Ledger ledger, String name, X509Certificate root) {
+    this.ledger = ledger;
+    this.row =
+        ledger
+            .jobNamed(name)
+            .orElseThrow(
+                () ->
+                    usage(
+                        "there is no job "
+                            + OneLine.of(name)
+                            + ": `tributary job list` shows all"));
+    this.job = row.spec();
+    this.chain = new LogChain(new CertifiedVerifier(root));
+    this.yaml = new Sheet.Text("The job, with all defaults", ConfigReader.toYaml(job));
+  }
+
+  // ---- the page ----
+
+  static Sheet withoutJobs(SortedMap<String, Sites.LastWord> words) {
+    return new Sheet(
+        List.of(
+            new Sheet.Head(
+                "Coordinator", Cell.of("No job was submitted yet."), List.of("submit"), Map.of()),
+            sites(List.of(), words, Map.of())));
+  }
+
+  Sheet live(
+      JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
+    if (!status.history().equals(history)) {
+      List<RoundRecord> newest = new ArrayList<>(status.history());
+      Collections.reverse(newest);
+      draw(status.history(), newest.stream().limit(LIVE_ROUNDS).toList());
+    }
+    if (log == null || (broken == null && chain.nextSequence() <= view.round())) {
+      verify(view.round());
+    }
+    boolean running = view.state().equals("running");
+    List<String> verbs =
+        Set.of("running", "queued", "paused").contains(view.state())
+            ? List.of(view.state().equals("paused") ? "resume" : "pause", "stop", "clone", "submit")
+            : List.of("clone", "submit");
+    Map<String, Cell> facts =
+        facts(
+            "ends in",
+            running ? timeLeft(view, status) : null,
+            "sites connected",
+            words.values().stream().filter(Sites.LastWord::connected).count(),
+            "this round",
+            running ? phase(status) : null);
+    facts.putAll(results(new BestRound(job, history).kept(view.state().equals("completed"))));
+    List<Section> sections =
+        new ArrayList<>(
+            List.of(
+                new Sheet.Head(
+                    job.name(),
+                    state(view.state(), running ? status.round() : view.round(), view.reason()),
+                    verbs,
+                    facts)));
+    sections.addAll(charts);
+    sections.addAll(List.of(sites(status.sites(), words, troubles), log, rounds, queue(all), yaml));
+    return new Sheet(sections);
+  }
+
+  private Cell state(String state, int round, String reason) {
+    return new Cell(
+        "Round "
+            + round
+            + " of "
+            + job.rounds()
+            + ", "
+            + state
+            + (reason == null || reason.isEmpty() ? "" : ": " + reason),
+        look(state),
+        state.equals("running") ? Math.max(0, round - 1) : round,
+        job.rounds());
+  }
+
+  private static Look look(String state) {
+    return switch (state) {
+      case "completed" -> Look.GOOD;
+      case "paused", "stopped", "late" -> Look.WARN;
+      case "failed", "aborted", "dropped", "refused" -> Look.BAD;
+      default -> Look.PLAIN;
+    };
+  }
+
+  /** By the median of the last rounds. */
+  private String timeLeft(JobView view, JobStatus status) {
+    double[] seconds =
+        history.stream()
+            .skip(Math.max(0, history.size() - LIVE_ROUNDS))
+            .filter(record -> record.outcome().equals("committed"))
+            .mapToDouble(RoundRecord::seconds)
+            .sorted()
+            .toArray();
+    return seconds.length == 0 || status.waiting() != null
+        ? "not known yet"
+        : "about "
+            + Sheet.duration(
+                (long) Math.ceil(seconds[seconds.length / 2] * (job.rounds() - view.round())));
+  }
+
+  private Cell phase(JobStatus status) {
+    JobStatus.Waiting waiting = status.waiting();
+    if (waiting != null) {
+      return Cell.of(
+          "waits: "
+              + waiting.there()
+              + " of "
+              + waiting.needed()
+              + " sites can take part; gives up in "
+              + Sheet.duration(waiting.millisLeft() / 1_000),
+          Look.WARN);
+    }
+    if ("gathering".equals(status.phase())) {
+      return Cell.of("waits for sites", Look.WARN);
+    }
+    long in =
+        status.sites().stream()
+            .filter(site -> site.state().equals("durable") || site.state().equals("folded"))
+            .count();
+    return status.state().equals("training")
+        ? Cell.of(
+            in + " of " + job.round().cohort() + " updates",
+            in >= job.round().quorum() ? Look.GOOD : Look.PLAIN)
+        : Cell.of(status.state());
+  }
+
+  private Map<String, Cell> results(Optional<RoundRecord> kept) {
+    Optional<Scores> scores = kept.map(record -> record.heldOut().scores());
+    return facts(
+        "cohort",
+        job.round().cohort(),
+        "quorum",
+        job.round().quorum(),
+        job.keep() == JobSpec.Keep.BEST && kept.isPresent()
+            ? "held-out loss of round " + kept.get().round()
+            : "held-out loss",
+        kept.map(record -> record.heldOut().loss()).orElse(null),
+        "accuracy",
+        job.protectsRecords() ? "not reported: private" : scores.map(Scores::accuracy).orElse(null),
+        "AUC",
+        scores.map(Scores::auc).orElse(null),
+        "RMSE",
+        scores.map(Scores::rmse).orElse(null),
+        "privacy",
+        privacy);
+  }
+
+  /** Sites that are away come first. */
+  private static Section sites(
+      List<JobStatus.Site> tasks,
+      SortedMap<String, Sites.LastWord> words,
+      Map<String, String> troubles) {
+    SortedMap<String, JobStatus.Site> all = new TreeMap<>();
+    tasks.forEach(site -> all.put(site.site(), site));
+    for (Set<String> names : List.of(words.keySet(), troubles.keySet())) {
+      names.forEach(
+          name ->
+              all.computeIfAbsent(
+                  name, any -> new JobStatus.Site(name, false, "idle", null, null, null, 0)));
+    }
+    List<List<Object>> away = new ArrayList<>();
+    List<List<Object>> there = new ArrayList<>();
+    all.forEach(
+        (name, site) -> {
+          Sites.LastWord word = words.get(name);
+          boolean connected = word != null && word.connected();
+          String doing =
+              switch (site.state()) {
+                case "durable", "folded" -> "update is in";
+                case "accepted" -> "gets the model";
+                default -> site.state();
+              };
+          (connected ? there : away)
+              .add(
+                  row(
+                      name,
+                      connected ? Cell.of(doing, look(doing)) : Cell.of("away", Look.BAD),
+                      word == null
+                          ? null
+                          : connected && word.seconds() < QUIET_SECONDS
+                              ? Cell.of("just now", Look.GOOD)
+                              : Cell.of(
+                                  Sheet.duration(word.seconds()) + " ago",
+                                  connected ? Look.WARN : Look.BAD),
+                      site.total() == null ? null : Cell.progress(site.done(), site.total()),
+                      site.reason() == null ? troubles.get(name) : site.reason()));
+        });
+    away.addAll(there);
+    return new Sheet.Table(
+        "Sites", List.of("site", "state", "last word", "progress", "last trouble"), away);
+  }
+
+  private static Section queue(List<JobView> all) {
+    List<List<Object>> rows = new ArrayList<>();
+    int place = 0;
+    for (JobView each : all) {
+      rows.add(
+          row(
+              Cell.of(each.job(), Look.JOB),
+              Cell.of(
+                  each.state().equals("queued") ? "queued, place " + ++place : each.state(),
+                  look(each.state())),
+              Cell.progress(each.round(), each.rounds()),
+              each.submittedAt(),
+              each.reason()));
+    }
+    Collections.reverse(rows);
+    return new Sheet.Table(
+        "Jobs",
+        List.of("job", "state", "rounds", "submitted", "why"),
+        rows.subList(0, Math.min(rows.size(), LIVE_JOBS)));
+  }
+
+  // ---- the history ----
+
+  /** Verifies some more entries; returns whether there were any. */
+  private boolean verify(int lastRound) {
+    List<SignedStatement> more = ledger.log(row.runId(), chain.nextSequence(), ENTRIES_AT_ONCE);
+    try {
+      for (SignedStatement entry : more) {
+        chain.append(entry);
+      }
+    } catch (StatementException e) {
+      broken = e.getMessage();
+    }
+    int newest = chain.nextSequence() - 1;
+    log =
+        new Sheet.Facts(
+            "Signed log",
+            facts(
+                "signatures and chain",
+                broken != null
+                    ? Cell.of("NOT VALID at round " + (newest + 1) + ": " + broken, Look.BAD)
+                    : newest < 0
+                        ? "no entry yet"
+                        : Cell.of(
+                            "verified up to round " + newest,
+                            newest < lastRound ? Look.WARN : Look.GOOD),
+                "its hash: compare it by telephone with a site's own page",
+                newest < 0 ? null : Cell.hash(chain.headHash().hex())));
+    return broken == null && !more.isEmpty();
+  }
+
+  static long updates(RoundRecord record) {
+    return record.sites().stream().filter(site -> site.state().equals("folded")).count();
+  }
+
+  private void draw(List<RoundRecord> records, List<RoundRecord> listed) {
+    history = records;
+    Series loss = new Series("all sites; lower is better", new ArrayList<>());
+    Series score =
+        new Series(
+            job.objective() == Objective.REGRESSION ? "RMSE" : "accuracy", new ArrayList<>());
+    SortedMap<String, Series> bySite = new TreeMap<>();
+    List<Object> before = List.of(); // who has evaluated, and on how many examples
+    for (RoundRecord record : records) {
+      List<Object> judges = new ArrayList<>();
+      for (RoundRecord.SiteLoss site :
+          record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {
+        if (site.loss() == null) {
+          troubles.put(
+              site.site(),
+              site.state()
+                  + " in the evaluation of round "
+                  + record.round()
+                  + ": "
+                  + site.reason());
+          continue;
+        }
+        judges.add(site.site());
+        judges.add(site.exampleCount());
+        if (bySite.size() <= MOST_SITE_LINES) {
+          List<Point> own =
+              bySite
+                  .computeIfAbsent(site.site(), name -> new Series(name, new ArrayList<>()))
+                  .points();
+          own.add(
+              new Point(
+                  record.round(),
+                  site.loss(),
+                  !own.isEmpty() && own.get(own.size() - 1).round() == record.round() - 1));
+        }
+      }
+      for (RoundRecord.Site site : record.sites()) {
+        if (site.reason() != null) {
+          troubles.put(
+              site.site(), site.state() + " in round " + record.round() + ": " + site.reason());
+        }
+      }
+      if (record.heldOut() != null && record.heldOut().loss() != null) {
+        loss.points()
+            .add(new Point(record.round(), record.heldOut().loss(), judges.equals(before)));
+        if (score(record) != null) {
+          score.points().add(new Point(record.round(), score(record), judges.equals(before)));
+        }
+        before = judges;
+      }
+    }
+    charts =
+        new ArrayList<>(
+            List.of(
+                new Chart(
+                    job.protectsRecords() ? "Held-out loss, with noise" : "Held-out loss",
+                    false,
+                    List.of(loss),
+                    job.protectsRecords() || bySite.size() > MOST_SITE_LINES
+                        ? List.of()
+                        : List.copyOf(bySite.values()))));
+    if (!score.points().isEmpty()) {
+      charts.add(new Chart("Held-out " + score.name(), false, List.of(score), List.of()));
+    }
+    boolean large = job.updateBytes() * job.round().cohort() > 1_000_000;
+    charts.add(
+        new Chart(
+            "Seconds a round",
+            true,
+            List.of(
+                series("in all", RoundRecord::seconds),
+                series("overhead", RoundRecord::overheadSeconds)),
+            List.of()));
+    charts.add(
+        new Chart(
+            large ? "MB a round" : "kB a round",
+            true,
+            List.of(
+                series("from sites", record -> record.bytesUp() / (large ? 1e6 : 1e3)),
+                series("to sites", record -> record.bytesDown() / (large ? 1e6 : 1e3))),
+            List.of()));
+    rounds =
+        new Sheet.Table(
+            "Rounds",
+            List.of(
+                "round",
+                "outcome",
+                "updates",
+                "asked",
+                "held-out loss",
+                score.name(),
+                "seconds",
+                "overhead seconds",
+                "bytes up",
+                "bytes down",
+                "why it closed"),
+            listed.stream()
+                .map(
+                    record ->
+                        row(
+                            record.round(),
+                            Cell.of(record.outcome(), look(record.outcome())),
+                            updates(record),
+                            record.sites().size(),
+                            record.heldOut() == null ? null : record.heldOut().loss(),
+                            score(record),
+                            record.seconds(),
+                            record.overheadSeconds(),
+                            record.bytesUp(),
+                            record.bytesDown(),
+                            record.reason()))
+                .toList());
+    privacy =
+        job.protectsRecords()
+            ? spent(records.isEmpty() ? 0 : records.get(records.size() - 1).round() + 1)
+            : "no noise is added";
+  }
+
+  private static Double score(RoundRecord record) {
+    return Optional.ofNullable(record.heldOut())
+        .map(RoundRecord.HeldOut::scores)
+        .map(scores -> scores.rmse() == null ? scores.accuracy() : scores.rmse())
+        .orElse(null);
+  }
+
+  private Series series(String name, ToDoubleFunction<RoundRecord> value) {
+    return new Series(
+        name,
+        history.stream()
+            .filter(record -> record.outcome().equals("committed"))
+            .map(record -> new Point(record.round(), value.applyAsDouble(record), true))
+            .toList());
+  }
+
+  /**
+   * What the evaluations so far have cost, which is the same at every site. Only a site knows its
+   * own account.
+   */
+  private String spent(int evaluations) {
+    PrivacyRules rules = job.privacy();
+    double sigma =
+        Accountant.leastNoise(rules.epsilon(), rules.delta(), 1, job.rounds() + 1)
+            .orElse(Accountant.MAX_NOISE);
+    return String.format(
+        Locale.ROOT,
+        "epsilon about %.1f of %s spent (delta %s)",
+        Accountant.epsilon(order -> evaluations * Accountant.cost(1, sigma, order), rules.delta()),
+        Sheet.number(rules.epsilon()),
+        Sheet.number(rules.delta()));
+  }
+
+  // ---- the report ----
+
+  /**
+   * Writes a job's report as {@link Sheet#write} does, and events for TensorBoard in a directory
+   * beside it. A coordinator may run meanwhile.
+   *
+   * @param root the file of the federation's root
+   * @param about what the caller has to add, such as versions
+   */
+  public static List<Path> report(
+      Path home, Path root, String name, Map<String, Cell> about, Path html, boolean replace) {
+    X509Certificate trusted = TlsMaterial.loadRoot(root);
+    return HomeLedger.read(
+        home,
+        ledger -> {
+          JobSheet sheet = new JobSheet(ledger, name, trusted);
+          Path events =
+              html.resolveSibling("tensorboard")
+                  .resolve(sheet.row.runId())
+                  .resolve("events.out.tfevents.0.tributary");
+          return sheet.whole(about).write(html, replace, Map.of(events, sheet.events()));
+        });
+  }
+
+  private Sheet whole(Map<String, Cell> about) {
+    List<RoundRecord> records = JobViews.records(ledger, row);
+    draw(records, records);
+    int published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
+    boolean more = true;
+    while (more) {
+      more = verify(published);
+    }
+    Optional<RoundRecord> kept =
+        new BestRound(job, history).kept(row.state() == JobState.COMPLETED);
+    SortedMap<String, Long> updates = new TreeMap<>();
+    history.forEach(
+        record ->
+            record
+                .sites()
+                .forEach(
+                    site ->
+                        updates.merge(
+                            site.site(), site.state().equals("folded") ? 1L : 0L, Long::sum)));
+    Map<String, RoundRecord.SiteLoss> reports = new HashMap<>();
+    kept.ifPresent(
+        record ->
+            record
+                .heldOut()
+                .sites()
+                .forEach(
+                    site -> {
+                      reports.put(site.site(), site);
+                      updates.putIfAbsent(site.site(), 0L);
+                    }));
+    List<List<Object>> sites = new ArrayList<>();
+    updates.forEach(
+        (name, count) -> {
+          RoundRecord.SiteLoss report =
+              reports.getOrDefault(
+                  name, new RoundRecord.SiteLoss(name, null, null, null, null, null));
+          Optional<Scores> scores = Optional.ofNullable(report.scores());
+          sites.add(
+              row(
+                  name,
+                  count,
+                  report.exampleCount(),
+                  report.loss(),
+                  scores.map(Scores::accuracy).orElse(null),
+                  scores.map(Scores::auc).orElse(null),
+                  troubles.get(name)));
+        });
+    Map<String, Cell> origin =
+        facts(
+            "run",
+            row.runId(),
+            "began",
+            history.isEmpty() ? null : history.get(0).startedAt(),
+            "SHA-256 of the job",
+            Cell.of(Sha256.hex(row.jobJson().toByteArray()), Look.CODE),
+            "SHA-256 of the model",
+            kept.map(record -> Cell.of(record.modelDigest(), Look.CODE)).orElse(null));
+    origin.putAll(about);
+    List<Section> sections =
+        new ArrayList<>(
+            List.of(
+                new Sheet.Head(
+                    job.name(),
+                    state(JobViews.label(row.state()), published, row.reason()),
+                    List.of(),
+                    results(kept))));
+    sections.addAll(charts);
+    sections.addAll(
+        List.of(
+            new Sheet.Table(
+                "Sites",
+                List.of(
+                    "site",
+                    "updates",
+                    "held-out examples",
+                    "loss",
+                    "accuracy",
+                    "AUC",
+                    "last trouble"),
+                sites),
+            log,
+            new Sheet.Facts("Digests and versions", origin),
+            rounds,
+            yaml));
+    return new Sheet(sections);
+  }
+
+  /** TensorFlow's Event messages, each between its length and masked CRC32Cs. */
+  private byte[] events() {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Consumer<Event.Builder> write =
+        event -> {
+          byte[] message = event.build().toByteArray();
+          for (byte[] part :
+              List.of(
+                  ByteBuffer.allocate(Long.BYTES)
+                      .order(ByteOrder.LITTLE_ENDIAN)
+                      .putLong(message.length)
+                      .array(),
+                  message)) {
+            CRC32C crc = new CRC32C();
+            crc.update(part);
+            out.writeBytes(part);
+            out.writeBytes(
+                ByteBuffer.allocate(Integer.BYTES)
+                    .order(ByteOrder.LITTLE_ENDIAN)
+                    .putInt(Integer.rotateRight((int) crc.getValue(), 15) + 0xa282ead8)
+                    .array());
+          }
+        };
+    write.accept(Event.newBuilder().setFileVersion("brain.Event:2"));
+    for (RoundRecord record : history.stream().filter(each -> each.heldOut() != null).toList()) {
+      Event.Builder event =
+          Event.newBuilder()
+              .setStep(record.round())
+              .setWallTime(
+                  Instant.parse(record.startedAt()).toEpochMilli() / 1e3 + record.seconds());
+      BiConsumer<String, Number> scalar =
+          (tag, value) ->
+              Optional.ofNullable(value)
+                  .ifPresent(
+                      known ->
+                          event
+                              .getSummaryBuilder()
+                              .addValueBuilder()
+                              .setTag(tag)
+                              .setSimpleValue(known.floatValue()));
+      scalar.accept("held-out/loss", record.heldOut().loss());
+      Optional.ofNullable(record.heldOut().scores())
+          .ifPresent(
+              scores -> {
+                scalar.accept("held-out/accuracy", scores.accuracy());
+                scalar.accept("held-out/auc", scores.auc());
+                scalar.accept("held-out/macro-f1", scores.macroF1());
+                scalar.accept("held-out/rmse", scores.rmse());
+              });
+      scalar.accept("round/updates", updates(record));
+      scalar.accept("round/seconds", record.seconds());
+      scalar.accept("round/overhead-seconds", record.overheadSeconds());
+      scalar.accept("round/bytes-up", record.bytesUp());
+      scalar.accept("round/bytes-down", record.bytesDown());
+      write.accept(event);
+    }
+    return out.toByteArray();
+  }
+}
