@@ -113,6 +113,7 @@ final class ClientCommand extends Noun {
       Consumer<String> say = untilDone ? lastLines::add : out::println;
       for (int i = 0; i < configs.size(); i++) {
         Path config = configs.get(i);
+        out.print(configs.size() > 1 ? config + ": " : "");
         PageLink.tell(out, SiteConfig.read(config).homePath(), false);
         host.whenFinished(i, model -> say.accept(NextSteps.atSite(model, config)));
       }

@@ -376,8 +376,7 @@ final class JobCommand extends Noun {
           "simulated",
           simulated,
           "report written by",
-          "Tributary "
-              + Version.SOFTWARE
+          Version.SOFTWARE
               + ", Java "
               + Runtime.version()
               + ", "

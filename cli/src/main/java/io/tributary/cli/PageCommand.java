@@ -27,6 +27,7 @@ abstract class PageCommand extends Verb {
 
   @Override
   public Integer call() {
+    PageServer.requireListening(home());
     out().println(PageServer.link(home(), !viewOnly));
     if (open) {
       PageLink.open(err(), home(), !viewOnly);

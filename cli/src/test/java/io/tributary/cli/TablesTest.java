@@ -398,6 +398,14 @@ class TablesTest {
           .doesNotContain("<script", "http:", "https:");
     }
     assertThat(directory.resolve("r-rounds.csv")).content().hasLineCount(17);
+    try (var ledger =
+            java.sql.DriverManager.getConnection(
+                "jdbc:sqlite:" + directory.resolve(home + "/ledger.db"));
+        var sql = ledger.createStatement()) {
+      sql.execute("delete from records where round = 15");
+    }
+    run(1, "job report patients --config ~coordinator.yaml --out ~cut.html");
+    assertThat(directory.resolve("cut.html")).doesNotExist();
     run(0, "certs init --dir ~pki --force");
     serve();
     assertThat(http(200, home, "v1/events", pass, null))

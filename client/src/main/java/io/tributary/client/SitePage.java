@@ -157,7 +157,10 @@ final class SitePage implements PageServer.Subject {
                 receipts),
             new Sheet.Table(
                 "Signed logs",
-                List.of("run", "signatures and chain", "hash, to compare by telephone"),
+                List.of(
+                    "run",
+                    "signatures and chain, when first read",
+                    "hash, to compare by telephone"),
                 logs),
             new Sheet.Table(
                 "Privacy spent",

@@ -143,6 +143,7 @@ final class AdminServer implements PageServer.Subject {
       into.counter("received.bytes", "From sites", status.bytesUp(), run);
       into.counter("sent.bytes", "To sites", status.bytesDown(), run);
       status.history().stream()
+          .filter(record -> !record.outcome().equals("aborted"))
           .reduce((earlier, later) -> later)
           .ifPresent(
               last -> {

@@ -6,6 +6,7 @@ import static io.tributary.common.page.Sheet.row;
 
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
@@ -21,6 +22,7 @@ import io.tributary.common.page.tensorboard.Event;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogChain;
+import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.TlsMaterial;
@@ -52,6 +54,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /** One job for people: its live page, and its report. Used by one thread at a time. */
@@ -104,7 +107,7 @@ public final class JobSheet {
         List.of(
             new Sheet.Head(
                 "Coordinator", Cell.of("No job was submitted yet."), List.of("submit"), Map.of()),
-            sites(List.of(), words, Map.of())));
+            sites(List.of(), words, Map.of(), Look.PLAIN)));
   }
 
   Sheet live(
@@ -115,7 +118,7 @@ public final class JobSheet {
       draw(status.history(), newest.stream().limit(LIVE_ROUNDS).toList());
     }
     if (log == null || (broken == null && chain.nextSequence() <= view.round())) {
-      verify(view.round());
+      verify(view.round(), entry -> {});
     }
     boolean running = view.state().equals("running");
     List<String> verbs =
@@ -140,7 +143,13 @@ public final class JobSheet {
                     verbs,
                     facts)));
     sections.addAll(charts);
-    sections.addAll(List.of(sites(status.sites(), words, troubles), log, rounds, queue(all), yaml));
+    sections.addAll(
+        List.of(
+            sites(status.sites(), words, troubles, running ? Look.BAD : Look.PLAIN),
+            log,
+            rounds,
+            queue(all),
+            yaml));
     return new Sheet(sections);
   }
 
@@ -151,8 +160,9 @@ public final class JobSheet {
             + " of "
             + job.rounds()
             + ", "
-            + state
-            + (reason == null || reason.isEmpty() ? "" : ": " + reason),
+            + (reason == null || reason.isEmpty()
+                ? state
+                : reason.startsWith(state) ? reason : state + ": " + reason),
         look(state),
         state.equals("running") ? Math.max(0, round - 1) : round,
         job.rounds());
@@ -234,7 +244,8 @@ public final class JobSheet {
   private static Section sites(
       List<JobStatus.Site> tasks,
       SortedMap<String, Sites.LastWord> words,
-      Map<String, String> troubles) {
+      Map<String, String> troubles,
+      Look absent) {
     SortedMap<String, JobStatus.Site> all = new TreeMap<>();
     tasks.forEach(site -> all.put(site.site(), site));
     for (Set<String> names : List.of(words.keySet(), troubles.keySet())) {
@@ -259,14 +270,14 @@ public final class JobSheet {
               .add(
                   row(
                       name,
-                      connected ? Cell.of(doing, look(doing)) : Cell.of("away", Look.BAD),
+                      connected ? Cell.of(doing, look(doing)) : Cell.of("away", absent),
                       word == null
                           ? null
                           : connected && word.seconds() < QUIET_SECONDS
                               ? Cell.of("just now", Look.GOOD)
                               : Cell.of(
                                   Sheet.duration(word.seconds()) + " ago",
-                                  connected ? Look.WARN : Look.BAD),
+                                  connected ? Look.WARN : absent),
                       site.total() == null ? null : Cell.progress(site.done(), site.total()),
                       site.reason() == null ? troubles.get(name) : site.reason()));
         });
@@ -299,11 +310,12 @@ public final class JobSheet {
   // ---- the history ----
 
   /** Verifies some more entries; returns whether there were any. */
-  private boolean verify(int lastRound) {
+  private boolean verify(int lastRound, Consumer<LogEntry> verified) {
     List<SignedStatement> more = ledger.log(row.runId(), chain.nextSequence(), ENTRIES_AT_ONCE);
     try {
       for (SignedStatement entry : more) {
         chain.append(entry);
+        chain.last().ifPresent(verified);
       }
     } catch (StatementException e) {
       broken = e.getMessage();
@@ -313,7 +325,7 @@ public final class JobSheet {
         new Sheet.Facts(
             "Signed log",
             facts(
-                "signatures and chain",
+                "signatures and chain, when first read",
                 broken != null
                     ? Cell.of("NOT VALID at round " + (newest + 1) + ": " + broken, Look.BAD)
                     : newest < 0
@@ -367,7 +379,7 @@ public final class JobSheet {
         }
       }
       for (RoundRecord.Site site : record.sites()) {
-        if (site.reason() != null) {
+        if (site.reason() != null && !site.reason().endsWith("by its operator")) {
           troubles.put(
               site.site(), site.state() + " in round " + record.round() + ": " + site.reason());
         }
@@ -421,6 +433,7 @@ public final class JobSheet {
                 "asked",
                 "held-out loss",
                 score.name(),
+                "AUC",
                 "seconds",
                 "overhead seconds",
                 "bytes up",
@@ -436,6 +449,10 @@ public final class JobSheet {
                             record.sites().size(),
                             record.heldOut() == null ? null : record.heldOut().loss(),
                             score(record),
+                            Optional.ofNullable(record.heldOut())
+                                .map(RoundRecord.HeldOut::scores)
+                                .map(Scores::auc)
+                                .orElse(null),
                             record.seconds(),
                             record.overheadSeconds(),
                             record.bytesUp(),
@@ -506,12 +523,28 @@ public final class JobSheet {
   }
 
   private Sheet whole(Map<String, Cell> about) {
+    int published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
     List<RoundRecord> records = JobViews.records(ledger, row);
     draw(records, records);
-    int published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
+    Set<String> models =
+        records.stream()
+            .map(record -> record.round() + " " + record.modelDigest())
+            .collect(Collectors.toSet());
+    Consumer<LogEntry> requireRecord =
+        entry -> {
+          // The newest round has no record until it is evaluated.
+          if ((entry.sequence() < published || row.state() == JobState.COMPLETED)
+              && !models.contains(entry.sequence() + " " + entry.resultDigest().hex())) {
+            throw UserErrorException.failed(
+                "the ledger is damaged: it has no record of round "
+                    + entry.sequence()
+                    + " with the model that the signed log names. No report was written; make it"
+                    + " from a backup");
+          }
+        };
     boolean more = true;
     while (more) {
-      more = verify(published);
+      more = verify(published, requireRecord);
     }
     Optional<RoundRecord> kept =
         new BestRound(job, history).kept(row.state() == JobState.COMPLETED);

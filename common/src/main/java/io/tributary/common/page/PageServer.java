@@ -174,6 +174,11 @@ public final class PageServer implements AutoCloseable {
     this.subject = subject;
     Path file = home.resolve("page-key");
     if (!Files.exists(file) || Files.size(file) != 2 * KEY_BYTES) {
+      if (Files.exists(file)) {
+        LOG.warn(
+            "{} is damaged and made anew: browsers must sign in again, and view-token changes",
+            file);
+      }
       DurableFiles.writeOwnerOnly(file, newKey());
     }
     this.key = Files.readAllBytes(file);
@@ -227,14 +232,34 @@ public final class PageServer implements AutoCloseable {
 
   /** The page of the process that runs in a home; it holds no secret. */
   public static String address(Path home) {
+    return "http://127.0.0.1:" + portOf(home) + "/";
+  }
+
+  private static int portOf(Path home) {
     try {
-      int port = Integer.parseInt(Files.readString(home.resolve("page-port")));
-      new Socket(InetAddress.getLoopbackAddress(), port)
-          .close(); // a killed process leaves the file
-      return "http://127.0.0.1:" + port + "/";
-    } catch (IOException | IllegalArgumentException e) {
-      throw failed("nothing runs in home " + home + ", or it is another user's: start it first", e);
+      return Integer.parseInt(Files.readString(home.resolve("page-port")));
+    } catch (IOException | NumberFormatException e) {
+      throw noPage(home, e);
     }
+  }
+
+  /** Fails unless something listens there: a killed process leaves its files. */
+  public static void requireListening(Path home) {
+    try (Socket probe = new Socket()) {
+      probe.connect(
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), portOf(home)),
+          (int) ANSWER_MILLIS);
+    } catch (IOException | IllegalArgumentException e) {
+      throw noPage(home, e);
+    }
+  }
+
+  private static UserErrorException noPage(Path home, Exception cause) {
+    return failed(
+        "no page answers at the port in "
+            + home.resolve("page-port")
+            + ": start its process, and ask as its user. `tributary job report` needs none",
+        cause);
   }
 
   /** The same with a code that signs one browser in. */

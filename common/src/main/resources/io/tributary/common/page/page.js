@@ -107,7 +107,11 @@ function leave() {
 async function act({verb, job}) {
   const path = 'v1/jobs/' + encodeURIComponent(job);
   if (verb === 'submit' || verb === 'clone') {
-    if (verb === 'clone') $('textarea').value = (await call(path + '/yaml')).replace(/^name: .*/m, `name: ${job}-2`);
+    if (verb === 'clone') {
+      $('textarea').value = `# It starts afresh; tributary job clone --from-head trains on.\nname: ${job}-2\n`
+        + (await call(path + '/yaml')).replace(/^(name: .*|---)\n/gm, '');
+      $('textarea').setSelectionRange(0, 0);
+    }
     $('dialog pre').textContent = '';
     $('dialog').showModal();
   } else if (verb !== 'stop' || confirm(`Stop job ${job} for good? Its newest model stays.`)) {
