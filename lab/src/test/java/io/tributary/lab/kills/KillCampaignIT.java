@@ -8,6 +8,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.simulation.ManagedProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,7 +111,13 @@ class KillCampaignIT {
         restartPlanned(campaign, moment, 1);
       }
       restartPlanned(campaign, CrashMoment.JOB_ENDED, 1);
+      // Another thread writes the last line, so the kill may come first. Here it always has.
+      Path copy = campaign.home().coordinatorHome().resolve("runs/campaign/rounds.jsonl");
+      Files.write(copy, Files.readAllLines(copy).subList(0, ROUNDS));
       campaign.start(KillCampaign.COORDINATOR);
+      ManagedProcess last = campaign.federation().process(KillCampaign.COORDINATOR);
+      assertThat(last.await(KillCampaign.LONGEST_WAIT)).isTrue();
+      assertThat(last.endOfLog()).contains("was run already");
       assertThat(campaign.kills()).isEqualTo(BEFORE_ROUNDS.size() + IN_ROUNDS.size() + 1);
       assertThat(endedModel(campaign)).isEqualTo(calm);
       LedgerAudit.everyUpdateIsFoldedOnce(campaign, ROUNDS);
