@@ -2,7 +2,6 @@ package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -13,7 +12,6 @@ import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.EjectedSites;
-import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.store.SpoolEncryption;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -48,8 +46,7 @@ public final class CoordinatorCore {
   private final Ports ports;
   private final ConnectedSites connected;
   private final Sites sites;
-  private final JobQueue jobs;
-  private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
+  private final ServedJobs jobs;
 
   /**
    * The world that a coordinator works in.
@@ -127,24 +124,8 @@ public final class CoordinatorCore {
     EjectedSites ejected = new EjectedSites(home);
     connected = new ConnectedSites(ejected);
     ClosedJobs closed = new ClosedJobs(ledger, limits, connected);
-    ActiveJobs active =
-        new ActiveJobs(home, ledger, limits, pace, options, ports, connected, closed);
-    jobs =
-        new JobQueue(
-            ledger,
-            active,
-            closed,
-            connected::names,
-            options,
-            ports,
-            job -> requireFit(home, job, limits, options),
-            this::fail);
-    sites = new Sites(ports.owner(), ports.timer(), connected, active, closed, ejected, ledger);
-  }
-
-  private static void requireFit(Path home, JobSpec job, WireLimits limits, Options options) {
-    ImportedModels.of(home).require(job);
-    JobFit.require(job, limits, options.usableDiskBytes().getAsLong());
+    jobs = new ServedJobs(home, ledger, limits, pace, options, ports, connected, closed);
+    sites = new Sites(ports.owner(), ports.timer(), connected, jobs, closed, ejected, ledger);
   }
 
   /**
@@ -213,7 +194,7 @@ public final class CoordinatorCore {
    * Nothing is lost: the next start goes on.
    */
   public CompletableFuture<Throwable> failed() {
-    return failed;
+    return jobs.failed;
   }
 
   /**
@@ -232,18 +213,6 @@ public final class CoordinatorCore {
 
   /** Gives up after a defect in a task of the owner's; nothing in the ledger changes. */
   public void fail(Throwable cause) {
-    ports
-        .owner()
-        .execute(
-            () -> {
-              if (!failed.isDone()) {
-                connected.admitNoMore();
-                try {
-                  jobs.abandon(cause);
-                } finally {
-                  failed.complete(cause);
-                }
-              }
-            });
+    jobs.fail(cause);
   }
 }

@@ -62,7 +62,7 @@ final class HomeJobs implements JobReader {
             question.apply(
                 new JobViews(
                     ledger,
-                    name -> CoordinatorHome.job(home.toAbsolutePath().normalize(), name).models(),
+                    home.toAbsolutePath().normalize(),
                     job ->
                         job.state() == JobState.RUNNING
                             ? "suspended"

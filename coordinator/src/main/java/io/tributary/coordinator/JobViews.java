@@ -16,6 +16,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.store.CoordinatorHome;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,19 +35,17 @@ final class JobViews {
   private static final ObjectMapper JSON = JsonMapper.builder().build();
 
   private final Ledger ledger;
-  private final Function<String, Path> modelDirectories;
+  private final Path home;
   private final Function<JobRow, String> states;
 
   /**
    * Makes the view.
    *
-   * @param modelDirectories by the job's name
    * @param states in which people see jobs: of some the ledger does not know all
    */
-  JobViews(
-      Ledger ledger, Function<String, Path> modelDirectories, Function<JobRow, String> states) {
+  JobViews(Ledger ledger, Path home, Function<JobRow, String> states) {
     this.ledger = ledger;
-    this.modelDirectories = modelDirectories;
+    this.home = home;
     this.states = states;
   }
 
@@ -77,7 +76,7 @@ final class JobViews {
         head.map(ModelRow::round).orElse(0),
         row.spec().rounds(),
         keptDigest(row),
-        head.map(model -> modelDirectories.apply(row.name()).toString()).orElse(null),
+        head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
         row.submittedAt().toString());
   }
 
@@ -169,7 +168,7 @@ final class JobViews {
         last == null ? null : records.get(0).heldOut().loss(),
         last == null ? null : last.loss(),
         keptDigest(row),
-        head.map(model -> modelDirectories.apply(row.name()).toString()).orElse(null),
+        head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
         0,
         0,
         0,

@@ -72,7 +72,7 @@ final class Sites {
   private final Executor owner;
   private final Timer timer;
   private final ConnectedSites connected;
-  private final ActiveJobs active;
+  private final ServedJobs jobs;
   private final ClosedJobs closed;
   private final EjectedSites ejected;
   private final Ledger ledger;
@@ -82,14 +82,14 @@ final class Sites {
       Executor owner,
       Timer timer,
       ConnectedSites connected,
-      ActiveJobs active,
+      ServedJobs jobs,
       ClosedJobs closed,
       EjectedSites ejected,
       Ledger ledger) {
     this.owner = owner;
     this.timer = timer;
     this.connected = connected;
-    this.active = active;
+    this.jobs = jobs;
     this.closed = closed;
     this.ejected = ejected;
     this.ledger = ledger;
@@ -176,16 +176,14 @@ final class Sites {
   private void expel(SiteName site) {
     giveUpTasks(site);
     connected.expel(site);
-    active.disconnected(site);
+    jobs.disconnected(site);
   }
 
   private void giveUpTasks(SiteName site) {
     // A job that goes on at once may ask this very site for the next thing: so again and again.
-    for (Optional<TaskId> task = active.taskOf(site);
-        task.isPresent();
-        task = active.taskOf(site)) {
-      ActiveJobs.Job job =
-          active.find(task.get().runId()).orElseThrow(); // one that leaves has no lease
+    for (Optional<TaskId> task = jobs.taskOf(site); task.isPresent(); task = jobs.taskOf(site)) {
+      ServedJobs.Job job =
+          jobs.find(task.get().runId()).orElseThrow(); // one that leaves has no lease
       job.runner().siteEjected(site);
       job.ended(site, task.get());
     }
@@ -335,19 +333,19 @@ final class Sites {
   private void joined(
       SiteName site, ByteString homeId, boolean protectsRecords, WireConnection connection) {
     if (connected.opened(site, homeId, connection)) {
-      active.disconnected(site);
+      jobs.disconnected(site);
     }
     if (connected.isCurrent(site, connection)) {
       for (Envelope entry : closed.newestEntries()) { // before a job's end, which may end a site
         boolean unusedSent = connected.send(site, entry);
       }
-      if (active.count() == 0) { // otherwise it is not done here, and is told of that job's end
+      if (jobs.count() == 0) { // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
       }
-      active.protectsRecords(site, protectsRecords);
+      jobs.protectsRecords(site, protectsRecords);
       boolean trusted = violations.getOrDefault(site, 0) < MAX_VIOLATIONS;
       if (trusted) {
-        active.connected(site);
+        jobs.connected(site);
       }
       if (violations.containsKey(site)) {
         Runnable passed =
@@ -355,7 +353,7 @@ final class Sites {
               if (connected.isCurrent(site, connection)) {
                 violations.remove(site);
                 if (!trusted) {
-                  active.connected(site);
+                  jobs.connected(site);
                 }
               }
             };
@@ -369,7 +367,7 @@ final class Sites {
   private void left(SiteName site, WireConnection connection, boolean brokeProtocol) {
     lastHeardMillis.put(site, timer.nowMillis() - connection.silentMillis());
     if (connected.closed(site, connection)) {
-      active.disconnected(site);
+      jobs.disconnected(site);
     }
     if (brokeProtocol && violations.merge(site, 1, Integer::sum) >= MAX_VIOLATIONS) {
       LOG.warn(
@@ -387,7 +385,7 @@ final class Sites {
     if (!connected.isCurrent(site, connection) || connected.admitsNoMore()) {
       return; // to a process that is about to end nothing is late: the next one answers
     }
-    active.settle(); // what timers and disk work have changed is told before what a site says
+    jobs.settle(); // what timers and disk work have changed is told before what a site says
     try {
       if (message.hasLogRequest()) {
         entries(site, message);
@@ -395,12 +393,12 @@ final class Sites {
         checked(site, message.getCheckAnswer());
       } else if (message.hasModelRequest()) {
         closed
-            .model(site, message.getModelRequest(), active::models)
+            .model(site, message.getModelRequest(), jobs::models)
             .ifPresent(piece -> connected.send(site, piece));
       } else {
         ofTask(site, JobRunner.taskOf(message), message);
       }
-      active.settle();
+      jobs.settle();
     } catch (ProtocolException e) {
       LOG.warn("site={} broke the protocol: {}", site, e.getMessage());
       connected.refuse(site, e.code(), e.getMessage());
@@ -408,7 +406,7 @@ final class Sites {
   }
 
   private void ofTask(SiteName site, TaskId task, Envelope message) {
-    Optional<ActiveJobs.Job> job = active.find(task.runId());
+    Optional<ServedJobs.Job> job = jobs.find(task.runId());
     if (job.isEmpty()) {
       closed.outcome(site, task).ifPresent(outcome -> connected.send(site, outcome));
       return;
@@ -424,7 +422,7 @@ final class Sites {
 
   private void entries(SiteName site, Envelope message) {
     LogRequest request = message.getLogRequest();
-    Optional<ActiveJobs.Job> job = active.find(request.getRunId());
+    Optional<ServedJobs.Job> job = jobs.find(request.getRunId());
     if (job.isPresent()) {
       job.get().runner().received(site, message);
     } else {
@@ -434,8 +432,7 @@ final class Sites {
 
   /** Spools a chunk; on any thread. One of a job that is not worked on is ignored. */
   private CompletableFuture<Void> spool(SiteName site, TaskId task, int index, ByteBuf data) {
-    return active
-        .uploads(task.runId())
+    return jobs.uploads(task.runId())
         .map(uploads -> uploads.chunk(site, task, index, data))
         .orElseGet(() -> CompletableFuture.completedFuture(null));
   }

@@ -525,7 +525,7 @@ public final class JobRunner {
             pace.aggregationLimitMillis(),
             rules.maxAttempts(),
             context.progress().unresponsive());
-    open(new RoundDriver(context, messages, plan, base, recovered, this));
+    open(new RoundDriver(context, messages, plan, base, recovered, history, this::roundEnded));
   }
 
   private void open(Phase next) {
@@ -537,19 +537,17 @@ public final class JobRunner {
     released.forEach((site, queue) -> queue.forEach(message -> received(site, message)));
   }
 
-  /** An attempt at the open round failed. */
-  void attemptAborted(RoundEffect.RecordAttempt attempt) {
-    LOG.warn(
-        "job={} round={} attempt={} aborted: {}",
-        context.runId(),
-        round,
-        attempt.attempt(),
-        attempt.reason());
-    history.aborted(round, head.orElseThrow().digest(), attempt);
+  private void roundEnded(RoundDriver.Ending ending) {
+    if (ending instanceof RoundDriver.Published published) {
+      roundPublished(published.attempt(), published.model());
+    } else if (ending instanceof RoundDriver.Failed failed) {
+      roundFailed(failed.reason());
+    } else {
+      haltWhenIdle();
+    }
   }
 
-  /** The open round failed for good. */
-  void roundFailed(String why) {
+  private void roundFailed(String why) {
     closePhase();
     Optional<Halt> stopped = halt.filter(wanted -> !wanted.isPause());
     if (stopped.isPresent()) {
@@ -559,8 +557,7 @@ public final class JobRunner {
     }
   }
 
-  /** The open round has a new model; it is recorded when that was evaluated. */
-  void roundPublished(RoundEffect.RecordAttempt committed, ModelReference model) {
+  private void roundPublished(RoundEffect.RecordAttempt committed, ModelReference model) {
     closePhase();
     String baseDigest = head.orElseThrow().digest();
     context.uploads().roundEnded(round);
@@ -635,7 +632,7 @@ public final class JobRunner {
   }
 
   /** Ends the job as it was asked to, once nothing is open: a round may have to fold first. */
-  void haltWhenIdle() {
+  private void haltWhenIdle() {
     context.pending().whenIdle(this::halted);
   }
 

@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +51,18 @@ final class RoundDriver extends Phase {
   /** Most of a deadline that a crash can give back. */
   private static final long ELAPSED_INTERVAL_MILLIS = 1_000;
 
+  /** How the driver's part in a round ends. */
+  sealed interface Ending {}
+
+  /** The round has a new model; it is recorded when that was evaluated. */
+  record Published(RoundEffect.RecordAttempt attempt, ModelReference model) implements Ending {}
+
+  /** The round failed for good. */
+  record Failed(String reason) implements Ending {}
+
+  /** The ledger keeps the round for a later driver. */
+  record SetAside() implements Ending {}
+
   private record Offered(TaskId task, UploadStore.UploadFacts facts) {}
 
   private final RoundPlan plan;
@@ -57,7 +70,8 @@ final class RoundDriver extends Phase {
   private final Optional<Recovered> recovered;
   private final Ledger ledger;
   private final PendingWork pending;
-  private final JobRunner runner;
+  private final RoundHistory history;
+  private final Consumer<Ending> then;
   private final Map<SiteName, Offered> offered = new HashMap<>();
 
   /** Whose commits are under way: each may still become a row in the ledger. */
@@ -85,14 +99,16 @@ final class RoundDriver extends Phase {
       RoundPlan plan,
       ModelReference model,
       Optional<Recovered> recovered,
-      JobRunner runner) {
+      RoundHistory history,
+      Consumer<Ending> then) {
     super(context, messages, model);
     this.plan = plan;
     this.machine = new RoundMachine(plan);
     this.recovered = recovered;
     this.ledger = context.ledger();
     this.pending = context.pending();
-    this.runner = runner;
+    this.history = history;
+    this.then = then;
     this.state = machine.initial();
   }
 
@@ -276,14 +292,13 @@ final class RoundDriver extends Phase {
       ended = true;
       cancelWake();
       context.progress().end();
-      if (state instanceof RoundState.Aborted aborted) {
-        runner.roundFailed(aborted.reason());
-      } else {
-        runner.roundPublished(committed, published.orElseThrow());
-      }
+      then.accept(
+          state instanceof RoundState.Aborted aborted
+              ? new Failed(aborted.reason())
+              : new Published(committed, published.orElseThrow()));
     } else if (pausing && !ended && !(state instanceof RoundState.Aggregating)) {
       suspend();
-      runner.haltWhenIdle();
+      then.accept(new SetAside());
     }
   }
 
@@ -313,7 +328,13 @@ final class RoundDriver extends Phase {
       if (attempt.modelDigest().isPresent()) {
         committed = attempt; // recorded after its evaluation
       } else {
-        runner.attemptAborted(attempt);
+        LOG.warn(
+            "job={} round={} attempt={} aborted: {}",
+            context.runId(),
+            plan.round(),
+            attempt.attempt(),
+            attempt.reason());
+        history.aborted(plan.round(), model.digest(), attempt);
       }
     }
   }
