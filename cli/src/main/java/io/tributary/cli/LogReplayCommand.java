@@ -11,15 +11,12 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
 import io.tributary.coordinator.store.LogReplay.Round.Outcome;
-import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -40,13 +37,6 @@ import picocli.CommandLine.Option;
 final class LogReplayCommand extends Verb {
   @Mixin private LogOrigin origin;
   @Mixin private Output output;
-
-  @Option(
-      names = "--wrapping-key",
-      description =
-          "The key file that kept updates were enciphered under, if they were. Default with"
-              + " --config: the one stated there.")
-  private Path wrappingKey;
 
   @Option(
       names = "--scratch",
@@ -76,31 +66,24 @@ final class LogReplayCommand extends Verb {
           "--file holds a log but no updates: name the coordinator by --config or --home");
     }
     StatementVerifier verifier = origin.verifier();
-    SpoolEncryption encryption =
-        Optional.ofNullable(wrappingKey)
-            .or(origin::wrappingKey)
-            .map(key -> SpoolEncryption.withWrappingKey(key, new SecureRandom()))
-            .orElse(SpoolEncryption.NONE);
     if (scratch != null) {
       requireEmpty(scratch);
-      return origin.withLedger(ledger -> replay(ledger, verifier, encryption, scratch));
+      return origin.withLedger(ledger -> replay(ledger, verifier, scratch));
     }
     try (ScratchDirectory own = ScratchDirectory.create("replay")) {
-      return origin.withLedger(ledger -> replay(ledger, verifier, encryption, own.path()));
+      return origin.withLedger(ledger -> replay(ledger, verifier, own.path()));
     } catch (IOException e) {
       throw new UserErrorException(
           Kind.FAILED, "no directory for the replay (" + e + "): name one by --scratch", e);
     }
   }
 
-  private int replay(
-      Ledger ledger, StatementVerifier verifier, SpoolEncryption encryption, Path room) {
+  private int replay(Ledger ledger, StatementVerifier verifier, Path room) {
     JobRow run = origin.onlyRun(ledger);
     // Unsigned digests prove nothing.
     SignedLog.of(ledger, run).check(verifier, SignedLog.IGNORED);
     List<LogReplay.Round> rounds =
-        LogReplay.replay(
-            CoordinatorHome.job(origin.home(), run.name()), ledger, run, encryption, room);
+        LogReplay.replay(CoordinatorHome.job(origin.home(), run.name()), ledger, run, room);
     output.print(
         new Result(run.runId(), rounds.stream().map(LogReplayCommand::row).toList()),
         out -> print(out, run, rounds));

@@ -12,7 +12,6 @@ import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.EjectedSites;
-import io.tributary.coordinator.store.SpoolEncryption;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
@@ -76,7 +75,6 @@ public final class CoordinatorCore {
    * @param maxQueuedJobs most jobs that wait
    * @param keepSpools whether published rounds' updates, and every model, are kept for {@code log
    *     replay}
-   * @param encryption of updates on disk
    * @param discardDamaged whether a committed update that is damaged on disk is given up at start,
    *     so that its site is asked again
    * @param usableDiskBytes bytes that may still be written in the home
@@ -85,7 +83,6 @@ public final class CoordinatorCore {
       int maxRunningJobs,
       int maxQueuedJobs,
       boolean keepSpools,
-      SpoolEncryption encryption,
       boolean discardDamaged,
       LongSupplier usableDiskBytes) {
     /** One job at a time, nothing kept, all the disk that one asks for. */
@@ -94,7 +91,6 @@ public final class CoordinatorCore {
             CoordinatorConfig.Limits.DEFAULT_RUNNING_JOBS,
             CoordinatorConfig.Limits.DEFAULT_QUEUED_JOBS,
             false,
-            SpoolEncryption.NONE,
             false,
             () -> Long.MAX_VALUE);
   }
@@ -129,10 +125,9 @@ public final class CoordinatorCore {
   }
 
   /**
-   * Reads the models, accepted updates and keys that the jobs rest on, so that a damaged home is
-   * refused before anything in it is changed: {@link #start} would find the same damage later.
-   * Fails with a {@link UserErrorException} that says what is damaged. The ledger need not be
-   * writable yet.
+   * Reads the models and accepted updates that the jobs rest on, so that a damaged home is refused
+   * before anything in it is changed: {@link #start} would find the same damage later. Fails with a
+   * {@link UserErrorException} that says what is damaged. The ledger need not be writable yet.
    */
   public CompletableFuture<Void> examine() {
     return CompletableFuture.completedFuture(null)

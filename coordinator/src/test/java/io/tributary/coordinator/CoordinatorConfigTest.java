@@ -102,17 +102,19 @@ class CoordinatorConfigTest {
   }
 
   @Test
-  void spoolsAreEncryptedWithAKeyOrNotAtAll() throws IOException {
+  void spoolsAreKeptOnlyWhenThatIsAskedFor() throws IOException {
     String tls = "home: h\ntls: {directory: d}\n";
     assertThat(read(tls).spool()).isEqualTo(CoordinatorConfig.Spool.DEFAULT);
-    CoordinatorConfig config = read(tls + "spool: {keep: true, encrypt: true, wrapping-key: k}\n");
-    assertThat(config.spool())
-        .isEqualTo(new CoordinatorConfig.Spool(true, true, directory.resolve("k").toString()));
+    assertThat(read(tls + "spool: {keep: true}\n").spool().keep()).isTrue();
     assertThat(read(tls).withKeptSpools().spool().keep()).isTrue();
+  }
+
+  @Test
+  void saysWhatReplacesTheEncryptionOfSpools() {
+    String tls = "home: h\ntls: {directory: d}\n";
     assertThatThrownBy(() -> read(tls + "spool: {encrypt: true}\n"))
-        .hasMessageContaining("spool.wrapping-key is missing")
-        .hasMessageContaining("new-wrapping-key --out FILE");
+        .hasMessageContainingAll("spool.encrypt", "privacy.masked: true", "disk encryption");
     assertThatThrownBy(() -> read(tls + "spool: {wrapping-key: k}\n"))
-        .hasMessageContaining("spool.encrypt is not true");
+        .hasMessageContainingAll("spool.wrapping-key", "privacy.masked: true", "disk encryption");
   }
 }

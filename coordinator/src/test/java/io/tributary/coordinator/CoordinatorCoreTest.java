@@ -22,7 +22,6 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.MemoryLedger;
-import io.tributary.coordinator.store.SpoolEncryption;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -168,10 +167,7 @@ class CoordinatorCoreTest {
 
   @Test
   void onlyAsManyRunAsThereAreSlotsAndTheOldestComesNext() {
-    core(
-        ledger,
-        new CoordinatorCore.Options(
-            2, 100, false, SpoolEncryption.NONE, false, () -> Long.MAX_VALUE));
+    core(ledger, new CoordinatorCore.Options(2, 100, false, false, () -> Long.MAX_VALUE));
     for (String name : List.of("a", "b", "c", "d")) {
       var unused = now(core.jobs().submit(job(name)));
     }
@@ -189,15 +185,8 @@ class CoordinatorCoreTest {
 
   @Test
   void tooManyWaitingJobsAreRefused() {
-    core(
-        ledger,
-        new CoordinatorCore.Options(
-            1,
-            1,
-            false,
-            CoordinatorCore.Options.DEFAULT.encryption(),
-            false,
-            () -> Long.MAX_VALUE));
+    core(ledger, new CoordinatorCore.Options(1, 1, false, false, () -> Long.MAX_VALUE));
+
     var unusedRuns = now(core.jobs().submit(job("a")));
     var unusedWaits = now(core.jobs().submit(job("b")));
     assertThatThrownBy(() -> now(core.jobs().submit(job("c"))))
@@ -208,10 +197,7 @@ class CoordinatorCoreTest {
 
   @Test
   void aJobThatDoesNotFitIsNotEvenWrittenDown() {
-    core(
-        ledger,
-        new CoordinatorCore.Options(
-            1, 100, false, CoordinatorCore.Options.DEFAULT.encryption(), false, () -> 1_000));
+    core(ledger, new CoordinatorCore.Options(1, 100, false, false, () -> 1_000));
     assertThatThrownBy(() -> now(core.jobs().submit(job("large"))))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("but the home's disk has 1000");

@@ -106,6 +106,22 @@ class FlippedBitTest {
             "Restore ledger.db");
   }
 
+  @Test
+  void anOpenRoundThatAnEarlierVersionEncipheredIsRefusedAndNotDiscarded() throws IOException {
+    String key =
+        "runs/%s/keys/%d.key".formatted(KilledCoordinator.JOB, KilledCoordinator.OPEN_ROUND);
+    Map<String, ByteString> old = new TreeMap<>(left);
+    old.replaceAll(
+        (file, bytes) ->
+            file.endsWith(".part") ? ByteString.copyFrom(new byte[bytes.size()]) : bytes);
+    old.put(key, ByteString.copyFrom(new byte[64]));
+    for (StartOptions options : List.of(StartOptions.DEFAULT, DISCARDING)) {
+      UserErrorException refusal = refused(old, options);
+      assertThat(refusal.kind().exitCode()).isEqualTo(3);
+      assertThat(refusal).hasMessageContainingAll(key, "finish the round with the version before");
+    }
+  }
+
   private static void flip(int from, int to) throws IOException {
     List<String> files = List.copyOf(left.keySet());
     for (int seed = from; seed < to; seed++) {
@@ -128,8 +144,7 @@ class FlippedBitTest {
 
   /** In this process, as production does it, until it has taken up the run. */
   private static void start(StartOptions options) {
-    try (CoordinatorServer server =
-        federation.start("start", 0, 1, KilledCoordinator.spool(directory), options)) {
+    try (CoordinatorServer server = federation.start("start", 0, 1, options)) {
       assertThat(TlsFederation.now(server.jobs().show(KilledCoordinator.JOB)).job().state())
           .isEqualTo("running");
       assertThat(server.failed()).isNotDone();

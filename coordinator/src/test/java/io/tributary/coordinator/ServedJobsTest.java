@@ -12,11 +12,9 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.coordinator.TlsFederation.LoyalSite;
 import io.tributary.coordinator.job.JobSummary;
-import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -196,9 +194,8 @@ class ServedJobsTest {
   }
 
   /** Site a's update is durable and site b has not begun when the first coordinator closes. */
-  private int stopWithOneUpdate(CoordinatorConfig.Spool spool) throws Exception {
-    CoordinatorServer first =
-        federation.start("home", 0, 1, spool, CoordinatorServer.StartOptions.DEFAULT);
+  private int stopWithOneUpdate() throws Exception {
+    CoordinatorServer first = federation.start("home", 0, 1);
     JobView unusedSubmitted = now(first.jobs().submit(job("torn", 1, 2)));
     LoyalSite a = federation.site("a", first.port(), 0.5f, task -> {});
     TlsSite mute =
@@ -228,7 +225,7 @@ class ServedJobsTest {
 
   @Test
   void aDamagedUpdateStopsTheStartUntilItsOperatorGivesItUp() throws Exception {
-    int port = stopWithOneUpdate(null);
+    int port = stopWithOneUpdate();
     byte[] update = Files.readAllBytes(spooled());
     update[7] ^= 1;
     Files.write(spooled(), update);
@@ -242,29 +239,19 @@ class ServedJobsTest {
 
     CoordinatorServer second =
         federation.start(
-            "home", port, 1, null, new CoordinatorServer.StartOptions(true, CrashPoint.NONE));
+            "home", port, 1, new CoordinatorServer.StartOptions(true, CrashPoint.NONE));
     var unusedA = federation.site("a", port, 0.5f, task -> {});
     var unusedB = federation.site("b", port, 0.25f, task -> {});
     assertThat(now(second.jobs().ended("torn")).outcome()).isEqualTo("completed");
   }
 
   @Test
-  void encryptedUpdatesSurviveARestartAndTheirKeyDiesWithTheRound() throws Exception {
-    Path key = directory.resolve("spool.key");
-    SpoolEncryption.createWrappingKey(key, new SecureRandom());
-    CoordinatorConfig.Spool encrypted = new CoordinatorConfig.Spool(false, true, key.toString());
-    int port = stopWithOneUpdate(encrypted);
-    byte[] plain = new byte[TlsFederation.delta(0.5f).remaining()];
-    TlsFederation.delta(0.5f).get(plain);
-    assertThat(Files.readAllBytes(spooled())).hasSameSizeAs(plain).isNotEqualTo(plain);
-    assertThat(directory.resolve("home/runs/torn/keys")).isNotEmptyDirectory();
-
-    CoordinatorServer second =
-        federation.start("home", port, 1, encrypted, CoordinatorServer.StartOptions.DEFAULT);
+  void anUpdateSurvivesARestartAndIsErasedWithItsRound() throws Exception {
+    int port = stopWithOneUpdate();
+    CoordinatorServer second = federation.start("home", port, 1);
     var unusedB = federation.site("b", port, 0.25f, task -> {});
     assertThat(now(second.jobs().ended("torn")).outcome()).isEqualTo("completed");
     second.close();
-    assertThat(directory.resolve("home/runs/torn/keys")).isEmptyDirectory();
     assertThat(directory.resolve("home/runs/torn/spool")).isEmptyDirectory();
   }
 }

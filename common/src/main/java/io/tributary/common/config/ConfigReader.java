@@ -29,6 +29,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -55,6 +56,9 @@ public final class ConfigReader {
 
   /** What keys were called before 0.1.0, for who has an old file. */
   private static final Map<String, String> RENAMED = Map.of("task", "objective");
+
+  /** Keys of the encryption of spools, which earlier versions had. */
+  private static final Set<String> SPOOL_ENCRYPTION = Set.of("spool.encrypt", "spool.wrapping-key");
 
   private static final int MAX_NESTING = 32;
 
@@ -212,6 +216,9 @@ public final class ConfigReader {
       return "write a space behind the colon";
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";
+    } else if (SPOOL_ENCRYPTION.contains(group + key)) {
+      return "spools are not encrypted any more. Take the key out, and use masked jobs"
+          + " (privacy.masked: true) or disk encryption";
     }
     String renamed = RENAMED.get(group + key);
     if (renamed != null && known.containsKey(renamed)) {

@@ -46,15 +46,6 @@ public final class Manifest {
    * @throws IllegalArgumentException when it is empty
    */
   public static Manifest of(Path file, int chunkBytes) throws IOException {
-    return of(file, chunkBytes, SpoolCipher.NONE);
-  }
-
-  /**
-   * Hashes the content of a spool, as {@link #of(Path, int)} does.
-   *
-   * @param cipher with which it was written
-   */
-  public static Manifest of(Path file, int chunkBytes, SpoolCipher cipher) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       long totalBytes = channel.size();
       byte[] digests = new byte[digestBytes(totalBytes, chunkBytes)];
@@ -63,8 +54,7 @@ public final class Manifest {
         long offset = (long) i * chunkBytes;
         buffer.clear().limit((int) Math.min(chunkBytes, totalBytes - offset));
         DurableFiles.readFully(channel, offset, buffer, file);
-        cipher.apply(offset, buffer.flip());
-        put(digests, i, Digest.sha256(buffer));
+        put(digests, i, Digest.sha256(buffer.flip()));
       }
       return new Manifest(totalBytes, chunkBytes, digests);
     }

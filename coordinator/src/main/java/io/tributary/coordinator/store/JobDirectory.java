@@ -3,8 +3,11 @@ package io.tributary.coordinator.store;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * One job's files. What counts is in the ledger; here are blobs, and copies for people.
@@ -13,7 +16,6 @@ import java.util.List;
  * runs/NAME/models/         a model directory: model.json is the head, DIGEST.f32 the weights,
  *                           DIGEST.state what the server's optimizer remembers
  *          /spool/          updates of the open round: ROUND.ATTEMPT/SITE.part
- *          /keys/           wrapped keys of enciphered spools: ROUND.key
  *          /kept/           folded updates, if they are kept for replay: ROUND/SITE.part
  *          /rounds.jsonl    one record an attempt
  * </pre>
@@ -23,7 +25,7 @@ import java.util.List;
 public record JobDirectory(Path root) {
   /** Makes the directories that every job needs, durably; what exists stays as it is. */
   public void create() throws IOException {
-    for (Path directory : List.of(models(), spool(), keys())) {
+    for (Path directory : List.of(models(), spool())) {
       DurableFiles.createOwnerOnlyDirectories(directory);
     }
     DurableFiles.syncDirectory(root);
@@ -45,9 +47,13 @@ public record JobDirectory(Path root) {
     return root.resolve("spool");
   }
 
-  /** Returns where the wrapped keys of spools are. */
-  public Path keys() {
-    return root.resolve("keys");
+  /** Returns the key file of a round whose updates an earlier version enciphered, open or kept. */
+  public Optional<Path> oldSpoolKey(int round) {
+    return Stream.of(
+            root.resolve("keys").resolve(round + ".key"),
+            SpoolUploadStore.keptRound(kept(), round).resolve("round.key"))
+        .filter(Files::exists)
+        .findFirst();
   }
 
   /** Returns where folded updates are kept for replay; made when the first is. */

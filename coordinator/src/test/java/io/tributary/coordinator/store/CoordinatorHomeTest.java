@@ -32,7 +32,7 @@ class CoordinatorHomeTest {
       JobDirectory run = home.job("a-job");
       run.create();
       run.create();
-      for (Path made : new Path[] {run.models(), run.spool(), run.keys()}) {
+      for (Path made : new Path[] {run.models(), run.spool()}) {
         assertThat(made).isDirectory();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(made)))
             .isEqualTo("rwx------");

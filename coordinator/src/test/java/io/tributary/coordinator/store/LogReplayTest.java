@@ -1,7 +1,6 @@
 package io.tributary.coordinator.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
@@ -17,7 +16,6 @@ import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.Yogi;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDirectory;
@@ -45,7 +43,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +59,6 @@ class LogReplayTest {
   @TempDir Path home;
   private final Ledger ledger = new MemoryLedger();
   private JobRow run = Samples.RUN;
-  private SpoolEncryption encryption = SpoolEncryption.NONE;
   private boolean keepAll;
   private JobDirectory directory;
   private Path scratch;
@@ -76,13 +72,11 @@ class LogReplayTest {
     SpoolUploadStore uploads =
         new SpoolUploadStore(
             directory.spool(),
-            directory.keys(),
             Optional.of(directory.kept()),
             run,
             ledger,
             new Samples.CountingReceiptSigner(),
             Samples.CLOCK,
-            encryption,
             Runnable::run,
             CrashPoint.NONE,
             (site, task, done, total) -> {});
@@ -154,7 +148,7 @@ class LogReplayTest {
   }
 
   private List<LogReplay.Round> replay() {
-    return LogReplay.replay(directory, ledger, run, encryption, scratch);
+    return LogReplay.replay(directory, ledger, run, scratch);
   }
 
   @Test
@@ -249,7 +243,7 @@ class LogReplayTest {
     Ledger other =
         changing(
             3, body -> body.getFoldedBuilderList().forEach(update -> update.setCountedWeight(7)));
-    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, encryption, scratch);
+    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, scratch);
     assertThat(rounds.get(2).outcome()).isEqualTo(Outcome.REPRODUCED);
     assertThat(rounds.get(3).outcome()).isEqualTo(Outcome.DIFFERENT);
     assertThat(rounds.get(3).detail())
@@ -262,7 +256,7 @@ class LogReplayTest {
             body ->
                 body.getFoldedBuilderList()
                     .forEach(update -> update.clearCountedWeight().clearCountedFactor()));
-    assertThat(LogReplay.replay(directory, older, run, encryption, scratch))
+    assertThat(LogReplay.replay(directory, older, run, scratch))
         .extracting(LogReplay.Round::outcome)
         .containsOnly(Outcome.REPRODUCED);
   }
@@ -277,7 +271,7 @@ class LogReplayTest {
             body ->
                 body.setOptimizerStateDigest(
                     ByteString.copyFrom(Digest.sha256(new byte[9]).bytes())));
-    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, encryption, scratch);
+    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, scratch);
     assertThat(rounds)
         .extracting(LogReplay.Round::outcome)
         .containsExactly(
@@ -316,17 +310,19 @@ class LogReplayTest {
     }
   }
 
-  @Test
-  void replaysEncipheredUpdatesWithTheWrappingKeyOnly() throws IOException {
-    Path key = home.resolve("wrapping.key");
-    SpoolEncryption.createWrappingKey(key, new SecureRandom());
-    encryption = SpoolEncryption.withWrappingKey(key, new SecureRandom());
+  @ParameterizedTest
+  @ValueSource(strings = {"kept/3/round.key", "keys/3.key"})
+  void aRoundThatAnEarlierVersionEncipheredIsNotReplayable(String name) throws IOException {
     train();
-    assertThat(replay()).extracting(LogReplay.Round::outcome).containsOnly(Outcome.REPRODUCED);
-    encryption = SpoolEncryption.NONE;
-    assertThatThrownBy(this::replay)
-        .isInstanceOf(UserErrorException.class)
-        .hasMessageContaining("name the wrapping key");
+    Path key = directory.root().resolve(name);
+    Files.createDirectories(key.getParent());
+    Files.write(key, new byte[64]);
+    List<LogReplay.Round> rounds = replay();
+    assertThat(rounds)
+        .extracting(LogReplay.Round::outcome)
+        .containsExactly(
+            Outcome.REPRODUCED, Outcome.REPRODUCED, Outcome.REPRODUCED, Outcome.NOT_REPLAYABLE);
+    assertThat(rounds.get(3).detail()).contains(key + " exists", "with the version before");
   }
 
   @Test

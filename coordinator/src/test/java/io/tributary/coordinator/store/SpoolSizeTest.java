@@ -50,13 +50,11 @@ class SpoolSizeTest {
     store =
         new SpoolUploadStore(
             directory.spool(),
-            directory.keys(),
             Optional.empty(),
             Samples.RUN,
             ledger,
             new Samples.CountingReceiptSigner(),
             Samples.CLOCK,
-            SpoolEncryption.NONE,
             Runnable::run,
             CrashPoint.NONE,
             (site, task, done, total) -> {});

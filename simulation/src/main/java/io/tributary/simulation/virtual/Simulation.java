@@ -210,7 +210,6 @@ public final class Simulation {
         1,
         standard.maxQueuedJobs(),
         standard.keepSpools(),
-        standard.encryption(),
         standard.discardDamaged(),
         () -> {
           try {
