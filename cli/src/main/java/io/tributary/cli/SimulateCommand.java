@@ -109,6 +109,13 @@ final class SimulateCommand extends Verb {
   private double dropout;
 
   @Option(
+      names = "--masks",
+      description =
+          "Put the masks of a job with privacy.masked in: keys, members and openings. It is slower,"
+              + " and the model is the same.")
+  private boolean masks;
+
+  @Option(
       names = "--seed",
       description =
           "Of weights, selection, splits, batches, partition and dropouts. Default: the job's.")
@@ -229,7 +236,7 @@ final class SimulateCommand extends Verb {
         new SimulationDisplay(
             out(), options.job().rounds() * share, options.data().unit(), stated.objective());
     LiveLine.show(display);
-    SimulationResult result = Simulation.run(options, display);
+    SimulationResult result = Simulation.run(options.withMasks(masks), display);
     LiveLine.finish();
     Map<String, Object> json = Json.fields(result);
     List<String> more = new ArrayList<>();

@@ -115,7 +115,9 @@ public final class ClientAgent implements AutoCloseable {
                   runner,
                   options.clock(),
                   new CertifiedVerifier(identity.material().root()),
-                  options.crash()));
+                  options.crash(),
+                  Optional.of(
+                      ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))));
       this.homeId = SiteHome.id(home.home(), new SecureRandom());
     } catch (RuntimeException | Error e) {
       closeRunner();

@@ -145,6 +145,7 @@ public final class ClientCore {
   public void start() {
     execute(
         () -> {
+          tasks.masks.ifPresent(SiteMasks::sweep);
           checkWaitsFromNowOn();
           connect();
         });
@@ -349,6 +350,7 @@ public final class ClientCore {
   }
 
   private void checkWaits() {
+    tasks.masks.ifPresent(SiteMasks::sweep);
     endIfNothingIsOwed();
     if (link != null) {
       tasks.checkWaits();
@@ -361,6 +363,7 @@ public final class ClientCore {
     AgentEnding over = AgentEnding.after(farewell);
     LOG.info("site={} {}", setup.site(), over.message());
     tasks.jobEnded(farewell.getRunId(), over.message());
+    tasks.masks.ifPresent(masks -> masks.ended(farewell.getRunId()));
     tasks.tidy(false);
     if (farewell.hasModel()) {
       finished.ifPresent(models -> models.completed(farewell.getModel(), this::send));
@@ -516,8 +519,15 @@ public final class ClientCore {
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());
         case TASK_OUTCOME -> tasks.outcome(message.getTaskOutcome());
         case CHECK_REQUEST -> tasks.check(message.getCheckRequest());
+        case OPEN_REQUEST ->
+            tasks.masks.ifPresent(masks -> send(masks.asked(message.getOpenRequest())));
+        case SITE_KEYS -> tasks.masks.ifPresent(masks -> masks.received(message.getSiteKeys()));
         case LOG_ENTRIES -> {
           log.ifPresent(each -> each.received(message.getLogEntries(), connection));
+          tasks
+              .masks
+              .flatMap(masks -> masks.logged(message.getLogEntries()))
+              .ifPresent(ClientCore.this::send);
           tasks.tidy(false);
           finished.ifPresent(
               models -> models.logged(message.getLogEntries(), ClientCore.this::send));

@@ -1,12 +1,23 @@
 package io.tributary.client;
 
+import com.google.protobuf.ByteString;
+import io.tributary.common.masks.SiteCertificates;
+import io.tributary.common.masks.SiteVerifier;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.SignedStatement;
+import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 
 /**
  * Everything that a {@link ClientCore} asks of the world around it, so that the world may be
@@ -20,6 +31,8 @@ import java.util.concurrent.Executor;
  * @param clock time of waits and intervals
  * @param verifier verifies receipts and log entries
  * @param crash hears of every crash moment of a site; see {@link ClientCore} for one that throws
+ * @param masks without them a site with a home refuses masked jobs, and a simulated one leaves the
+ *     masks out
  */
 public record ClientPorts(
     Executor agentThread,
@@ -28,7 +41,42 @@ public record ClientPorts(
     TaskExecutor taskExecutor,
     Clock clock,
     StatementVerifier verifier,
-    CrashPoint crash) {
+    CrashPoint crash,
+    Optional<Masks> masks) {
+  /** Without masks. */
+  public ClientPorts(
+      Executor agentThread,
+      Timer timer,
+      Connector connector,
+      TaskExecutor taskExecutor,
+      Clock clock,
+      StatementVerifier verifier,
+      CrashPoint crash) {
+    this(agentThread, timer, connector, taskExecutor, clock, verifier, crash, Optional.empty());
+  }
+
+  /**
+   * What masked jobs need.
+   *
+   * @param directory of the runs' keys; made when it is needed
+   * @param signer signs a text with the key of the site's certificate
+   * @param verifier of what other sites have signed
+   * @param secrets of keys, seeds and nonces: only the fault simulator seeds it
+   */
+  public record Masks(
+      Path directory,
+      Function<ByteString, SignedStatement> signer,
+      SiteVerifier verifier,
+      RandomGenerator secrets) {
+    /** Those of a site whose certificate may be renewed. */
+    public static Masks of(Path directory, Supplier<TlsMaterial> site) {
+      return new Masks(
+          directory,
+          text -> SiteCertificates.sign(site.get(), text),
+          new SiteCertificates(site.get().root()),
+          new SecureRandom());
+    }
+  }
 
   /** Wakes the core up. */
   @FunctionalInterface

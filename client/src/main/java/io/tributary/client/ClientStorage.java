@@ -4,6 +4,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -58,6 +59,24 @@ interface ClientStorage {
   /** What keeps the jobs' logs complete over one connection; empty if none are kept. */
   default Optional<LogFollower> followLogs() {
     return Optional.empty();
+  }
+
+  /** The jobs' logs; empty if none are kept. */
+  default Optional<SiteLog> logs() {
+    return Optional.empty();
+  }
+
+  /** Whether updates never leave this process, so that a masked job may go without its masks. */
+  default boolean isSimulated() {
+    return false;
+  }
+
+  /**
+   * The models from which other runs have published a masked round with this site's update, and
+   * those runs.
+   */
+  default Map<Digest, String> maskedBases(String butRun) throws IOException {
+    return Map.of();
   }
 
   /** What keeps the finished models; empty if none are kept. */

@@ -24,6 +24,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.common.wire.v1.UploadStatus;
@@ -80,6 +81,7 @@ final class ClientTasks {
   private final ClientPorts ports;
   private final TaskAdmission admission;
   private final ClientTraining training;
+  final Optional<SiteMasks> masks;
   private final ClientStorage storage;
   private final Executor agentThread;
   private final CrashPoint crash;
@@ -122,7 +124,11 @@ final class ClientTasks {
     this.setup = setup;
     this.ports = ports;
     this.admission = new TaskAdmission(setup, trainer, storage);
-    this.training = new ClientTraining(setup.site(), trainer, storage, crash);
+    this.training = new ClientTraining(setup.site(), trainer, storage, crash, setup.policy());
+    this.masks =
+        ports
+            .masks()
+            .map(given -> new SiteMasks(setup, given, storage.logs(), ports.clock(), crash));
     this.storage = storage;
     this.agentThread = agentThread;
     this.crash = crash;
@@ -275,8 +281,11 @@ final class ClientTasks {
       if (awaited == null) {
         ReadyUpdate update = ready.update();
         connection.send(
-            ClientMessages.uploadOffer(
-                task.id, update.manifest(), update.weight(), update.metrics()));
+            ClientMessages.masked(
+                ClientMessages.uploadOffer(
+                    task.id, update.manifest(), update.weight(), update.metrics()),
+                siteKey(task),
+                update.context()));
         await("no answer to the upload offer");
         crash.reached(CrashMoment.UPLOAD_OFFERED);
       }
@@ -343,9 +352,14 @@ final class ClientTasks {
         receiving = task;
         lacking = receives.download().lacking();
       }
-      connection.send(ClientMessages.accepted(task.id, lacking));
+      connection.send(
+          ClientMessages.masked(ClientMessages.accepted(task.id, lacking), siteKey(task), null));
     }
     tell(task);
+  }
+
+  private Optional<SignedStatement> siteKey(ClientTask task) {
+    return masks.flatMap(own -> own.statement(task.id.runId()));
   }
 
   private void begin(ClientTask task, TaskOffer offer, Manifest model) {
@@ -356,6 +370,12 @@ final class ClientTasks {
               offer.getJobJson().toByteArray(),
               model,
               Integer.toUnsignedLong(offer.getUpdatesHeld()));
+      if (order.terms().job().masksUpdates() && (masks.isPresent() || !storage.isSimulated())) {
+        order =
+            masks
+                .orElseThrow(() -> new TaskRefusedException("this client cannot mask"))
+                .admit(order, offer);
+      }
       lastTerms = order.terms();
       Layout layout = order.terms().job().modelConfig().layout();
       boolean partlyFrozen = layout.trainableCount() < layout.parameterCount();

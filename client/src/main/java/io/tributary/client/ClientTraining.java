@@ -7,22 +7,31 @@ import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
-import io.tributary.common.algorithm.UpdateEncoding;
+import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Digest;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,8 +55,15 @@ final class ClientTraining {
   private final LocalTrainer trainer;
   private final ClientStorage storage;
   private final CrashPoint crash;
+  private final SitePolicy policy;
 
-  ClientTraining(SiteName site, LocalTrainer trainer, ClientStorage storage, CrashPoint crash) {
+  ClientTraining(
+      SiteName site,
+      LocalTrainer trainer,
+      ClientStorage storage,
+      CrashPoint crash,
+      SitePolicy policy) {
+    this.policy = policy;
     this.site = site;
     this.trainer = trainer;
     this.storage = storage;
@@ -62,18 +78,83 @@ final class ClientTraining {
     if (terms.privacy() != null) {
       return trainOnce(order, model, control);
     }
-    TrainingTask task = new TrainingTask(terms.job(), order.id().round(), site, weights(model));
+    float[] weights = weights(model);
+    requireNoRepeat(order, weights);
+    MaskedRound masks = order.masking() == null ? null : masks(order, weights);
+    TrainingTask task = new TrainingTask(terms.job(), order.id().round(), site, weights);
     keepScaling(order);
     LocalUpdate update = trainer.train(task, control);
     control.checkNotCancelled();
     float[] values = terms.prepare(update);
     control.checkNotCancelled();
     crash.reached(CrashMoment.UPDATE_TRAINED);
-    UpdateEncoding encoding = terms.job().update().encoding();
     ReadyUpdate ready =
-        storage.put(order, out -> encoding.write(values, out), terms.declared(update.metrics()));
+        storage.put(
+            within(masks, order), content(order, masks, values), terms.declared(update.metrics()));
     crash.reached(CrashMoment.OUTBOX_WRITTEN);
     return ready;
+  }
+
+  /** Two sums of the same updates, one without some site, give that site's update. */
+  private void requireNoRepeat(TaskOrder order, float[] weights) throws IOException {
+    Map<Digest, String> used =
+        policy.repeatMasked() ? Map.of() : storage.maskedBases(order.id().runId());
+    String run = used.isEmpty() ? null : used.get(digest(weights));
+    if (run != null) {
+      throw new TaskRefusedException(
+          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: choose another seed or --from-head, or set policy.repeat-masked"
+              .formatted(run));
+    }
+  }
+
+  private static Digest digest(float[] weights) throws IOException {
+    MessageDigest sha256 = Sha256.begin();
+    new Float32Encoding()
+        .write(weights, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
+    return Digest.of(sha256.digest());
+  }
+
+  private static MaskedRound masks(TaskOrder order, float[] weights) throws IOException {
+    return new MaskedRound(
+        order.id().runId(),
+        order.id().round(),
+        digest(weights),
+        order.jobDigest(),
+        order.masking().members());
+  }
+
+  private static TaskOrder within(MaskedRound masks, TaskOrder order) {
+    return masks == null
+        ? order
+        : order.masked(order.masking(), masks.context(order.masking().key().publicKey()).hex());
+  }
+
+  /** The bytes that leave. Those of a masked job are masked on their way into the outbox. */
+  private DurableFiles.Content content(TaskOrder order, MaskedRound masks, float[] values) {
+    JobSpec job = order.terms().job();
+    if (!job.masksUpdates()) {
+      return out -> job.update().encoding().write(values, out);
+    }
+    return out -> {
+      LongSupplier counted =
+          job.maskFormat()
+              .count(values, order.terms().weight(), job.seed(), site.value(), order.id().round());
+      try {
+        if (masks == null && storage.isSimulated()) {
+          MaskedRound.leaveOut(counted, values.length, out);
+        } else {
+          masks.mask(
+              order.masking().key(),
+              job.maskFormat(),
+              counted,
+              values.length,
+              order.masking().secrets(),
+              out);
+        }
+      } finally {
+        Arrays.fill(values, 0);
+      }
+    };
   }
 
   /** Evaluates the model on held-out data. */
@@ -111,6 +192,7 @@ final class ClientTraining {
     PrivacyAccount.Terms terms = order.terms().privacy();
     JobSpec job = terms.job();
     int steps = job.local().steps();
+    MaskedRound masks = order.masking() == null ? null : masks(order, weights(model));
     try {
       double sigma = account.noise(order.id(), terms);
       float[] delta =
@@ -130,8 +212,8 @@ final class ClientTraining {
       ReadyUpdate ready =
           storage.putPrivate(
               site,
-              order,
-              out -> job.update().encoding().write(values, out),
+              within(masks, order),
+              content(order, masks, values),
               update -> {
                 account.charge(
                     SpendFile.Line.train(

@@ -5,12 +5,14 @@ import static io.tributary.common.config.UserErrorException.failed;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
@@ -20,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +41,7 @@ final class HomeStorage implements ClientStorage {
   private final SiteLog log;
   private final PrivacyAccount account;
   private final WireLimits limits;
+  private final Map<Path, Scan> scans = new ConcurrentHashMap<>();
   private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
 
   HomeStorage(
@@ -197,5 +201,50 @@ final class HomeStorage implements ClientStorage {
 
   SiteLog log() {
     return log;
+  }
+
+  @Override
+  public Optional<SiteLog> logs() {
+    return Optional.of(log);
+  }
+
+  /** What a log said when it had so many bytes; that of a run without masks is never read again. */
+  private record Scan(long bytes, Map<Digest, String> maskedBases) {}
+
+  @Override
+  public Map<Digest, String> maskedBases(String butRun) throws IOException {
+    Map<Digest, String> all = new HashMap<>();
+    for (Path file : SiteHome.newestFirst(home.log(), "*" + LogFile.SUFFIX)) {
+      if (!file.equals(SiteLog.fileOf(home.log(), butRun))) {
+        if (!scans.containsKey(file) || scans.get(file).bytes() < Files.size(file)) {
+          scans.put(file, scan(file));
+        }
+        all.putAll(scans.get(file).maskedBases());
+      }
+    }
+    return all;
+  }
+
+  private Scan scan(Path file) throws IOException {
+    long[] bytes = {Files.size(file)};
+    Map<Digest, String> bases = new HashMap<>();
+    String name = file.getFileName().toString();
+    String run = name.substring(0, name.length() - LogFile.SUFFIX.length());
+    try {
+      String own = receipts.pseudonym(run).orElse("");
+      LogFile.read(
+          file,
+          statement -> {
+            LogEntry entry = StatementBodies.entry(statement.getBody());
+            if (entry.sequence() > 0 && entry.opened().isEmpty()) {
+              bytes[0] = Long.MAX_VALUE;
+            } else if (entry.folded().stream().anyMatch(update -> update.pseudonym().equals(own))) {
+              bases.put(entry.baseDigest(), run);
+            }
+          });
+    } catch (StatementException e) {
+      LOG.warn("run={} not all of its masked rounds can be found: {}", run, e.getMessage());
+    }
+    return new Scan(bytes[0], bases);
   }
 }

@@ -133,7 +133,8 @@ final class Outbox {
         Digest.fromHex(descriptor.modelDigest()),
         ChunkSource.ofFile(update, manifest),
         descriptor.weight(),
-        descriptor.metrics());
+        descriptor.metrics(),
+        descriptor.context());
   }
 
   /**
@@ -282,6 +283,7 @@ final class Outbox {
    * @param updateDigest digest of the update's manifest
    * @param weight examples it stands for
    * @param metrics the declared ones
+   * @param context of its masks; absent without masks
    */
   record Descriptor(
       int format,
@@ -294,7 +296,8 @@ final class Outbox {
       int chunkBytes,
       String updateDigest,
       long weight,
-      Map<String, Double> metrics) {
+      Map<String, Double> metrics,
+      String context) {
     /** Longest descriptor that is read; real ones have half a kilobyte. */
     static final int MAX_BYTES = 64 * 1024;
 
@@ -331,7 +334,8 @@ final class Outbox {
           update.manifest().chunkBytes(),
           update.manifest().digest().hex(),
           update.weight(),
-          update.metrics());
+          update.metrics(),
+          update.context());
     }
 
     TaskId task() {

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param bytes what leaves
  * @param weight examples it stands for
  * @param metrics the declared ones
+ * @param context of its masks, in hexadecimal; null without masks
  */
 record ReadyUpdate(
     TaskId task,
@@ -23,7 +24,8 @@ record ReadyUpdate(
     Digest model,
     ChunkSource bytes,
     long weight,
-    Map<String, Double> metrics) {
+    Map<String, Double> metrics,
+    String context) {
   ReadyUpdate {
     metrics = Map.copyOf(metrics);
   }
@@ -36,7 +38,8 @@ record ReadyUpdate(
         order.model().digest(),
         bytes,
         order.terms().weight(),
-        metrics);
+        metrics,
+        order.context());
   }
 
   Manifest manifest() {
@@ -51,7 +54,7 @@ record ReadyUpdate(
             && job.equals(order.jobDigest())
             && model.equals(order.model().digest());
     return same
-        ? Optional.of(new ReadyUpdate(order.id(), job, model, bytes, weight, metrics))
+        ? Optional.of(new ReadyUpdate(order.id(), job, model, bytes, weight, metrics, context))
         : Optional.empty();
   }
 }

@@ -144,7 +144,11 @@ public final class SharedMemory implements ClientStorage {
   @Override
   public ReadyUpdate put(TaskOrder order, DurableFiles.Content content, Map<String, Double> metrics)
       throws IOException {
-    Bytes out = new Bytes(Math.toIntExact(order.terms().job().updateBytes()));
+    Bytes out =
+        new Bytes(
+            Math.toIntExact(
+                order.terms().job().updateBytes()
+                    + (order.masking() == null ? 0 : order.masking().members().trailerBytes())));
     content.writeTo(out);
     ByteBuffer bytes = out.whole();
     Manifest manifest = Manifest.of(bytes.duplicate(), order.terms().chunkBytes());
@@ -172,6 +176,11 @@ public final class SharedMemory implements ClientStorage {
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }
+  }
+
+  @Override
+  public boolean isSimulated() {
+    return true;
   }
 
   @Override

@@ -73,6 +73,10 @@ final class SiteCertificate {
     return Certificates.end(material.chain().get(0));
   }
 
+  TlsMaterial material() {
+    return material;
+  }
+
   /** For the next connection. */
   SslContext context() {
     return context;

@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.data.DataSource;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -211,7 +212,11 @@ public record SiteConfig(
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, file + ": data is missing: the site's file must state it");
     }
-    return stated.resolvedAgainst(file.toAbsolutePath().normalize().getParent());
+    SiteConfig config = stated.resolvedAgainst(file.toAbsolutePath().normalize().getParent());
+    if (config.policy.trustedSites() != null) {
+      var unusedChecked = config.policy.trusted();
+    }
+    return config;
   }
 
   /** The same with other choices of its training. */
@@ -250,7 +255,9 @@ public record SiteConfig(
             tls.requirePostQuantum()),
         resolve(directory, home),
         data == null ? null : data.resolvedAgainst(directory),
-        policy,
+        policy.trustedSites() == null
+            ? policy
+            : Kinds.with(policy, "trusted-sites", resolve(directory, policy.trustedSites())),
         reconnect,
         training,
         tokenizer == null ? null : resolve(directory, tokenizer),

@@ -29,7 +29,8 @@ import java.util.random.RandomGenerator;
  *   models/                     spools of received models, by digest: see {@link ModelCache}
  *   outbox/                     the update that waits for its receipt: see {@link Outbox}
  *   outbox/RUN/                 that of a private run, until its round is over
- *   privacy/                    what was given away: see {@link SpendFile}
+ *   masks/RUN                    the key of a masked run: see {@link MaskFile}
+ * privacy/                    what was given away: see {@link SpendFile}
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@link ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@link SiteLog}
  *   finished/RUN/               the model of a completed job: see {@link FinishedModels}

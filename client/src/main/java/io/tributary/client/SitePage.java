@@ -204,6 +204,12 @@ final class SitePage implements PageServer.Subject {
                                 : "the loss with noise, over ")
                             + terms.plan().evaluationExamples()
                             + " examples",
+                        "masks",
+                        terms.job().masksUpdates()
+                            ? Cell.of(
+                                "the update, in a sum of at least " + terms.job().round().quorum(),
+                                Look.GOOD)
+                            : Cell.of("none: the coordinator sees the update", Look.WARN),
                         "noise",
                         terms.privacy() == null
                             ? Cell.of("none: an update can betray its records", Look.WARN)

@@ -11,5 +11,21 @@ import io.tributary.common.wire.TaskId;
  * @param jobDigest SHA-256 of the job's JSON as it was offered
  * @param model the weights to do it with
  * @param terms what to do, and what the update consists of
+ * @param masking of a masked training; else null
+ * @param context of its masks in hexadecimal, once the model is here; else null
  */
-record TaskOrder(TaskId id, Digest jobDigest, Manifest model, UpdateTerms terms) {}
+record TaskOrder(
+    TaskId id,
+    Digest jobDigest,
+    Manifest model,
+    UpdateTerms terms,
+    SiteMasks.Masking masking,
+    String context) {
+  TaskOrder(TaskId id, Digest jobDigest, Manifest model, UpdateTerms terms) {
+    this(id, jobDigest, model, terms, null, null);
+  }
+
+  TaskOrder masked(SiteMasks.Masking with, String within) {
+    return new TaskOrder(id, jobDigest, model, terms, with, within);
+  }
+}

@@ -5,10 +5,14 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.Members;
+import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.CertificateRequest;
@@ -19,6 +23,7 @@ import io.tributary.common.wire.v1.Heartbeat;
 import io.tributary.common.wire.v1.Hello;
 import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.ModelRequest;
+import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.TaskAnswer;
 import io.tributary.common.wire.v1.TaskProgress;
@@ -57,6 +62,7 @@ import java.util.Optional;
  * @param messages every kind of message that a site sends, with its fields
  * @param staysHome what never leaves
  * @param privacy what a private job promises and costs; null for another job
+ * @param masks what masks hide of the update, and from whom
  */
 public record UpdateExplanation(
     String site,
@@ -76,7 +82,8 @@ public record UpdateExplanation(
     long evaluationExamples,
     List<Message> messages,
     List<String> staysHome,
-    List<String> privacy) {
+    List<String> privacy,
+    List<String> masks) {
 
   /**
    * One tensor of an update.
@@ -107,13 +114,14 @@ public record UpdateExplanation(
           UploadCommit.getDescriptor(),
           EvaluationReport.getDescriptor(),
           LogRequest.getDescriptor(),
+          OpenAnswer.getDescriptor(),
           CheckAnswer.getDescriptor(),
           ModelRequest.getDescriptor(),
           CertificateRequest.getDescriptor(),
           Refusal.getDescriptor());
 
   /** Fields of this name hold a sentence that this program makes up. */
-  private static final String FREE_TEXT = "reason";
+  private static final List<String> FREE_TEXT = List.of("reason", "refusal");
 
   private static final List<String> STAYS_HOME =
       List.of(
@@ -131,15 +139,49 @@ public record UpdateExplanation(
    */
   public static UpdateExplanation of(SiteConfig config, JobSpec job) {
     try (LocalTrainer trainer = SiteTrainers.open(config)) {
-      SiteName name = SiteIdentity.load(config, Clock.systemUTC()).name();
-      if (job.protectsRecords() || config.privacy() != null) {
-        return ofPrivate(name, config, trainer, job);
-      }
-      return of(name, config.policy(), config.training(), trainer, job, WireLimits.DEFAULT);
+      SiteIdentity identity = SiteIdentity.load(config, Clock.systemUTC());
+      SiteName name = identity.name();
+      return Kinds.with(
+          job.protectsRecords() || config.privacy() != null
+              ? ofPrivate(name, config, trainer, job)
+              : of(name, config.policy(), config.training(), trainer, job, WireLimits.DEFAULT),
+          "masks",
+          masks(identity, config.policy(), job));
     } catch (TaskRefusedException e) {
       throw new UserErrorException(
           UserErrorException.Kind.REFUSED, "this site would refuse the job: " + e.getMessage(), e);
     }
+  }
+
+  private static List<String> masks(SiteIdentity site, SitePolicy policy, JobSpec job) {
+    if (!job.masksUpdates()) {
+      return List.of("not masked: the coordinator stores this update in the clear");
+    }
+    List<String> members = job.privacy().members();
+    return List.of(
+        "masked: the coordinator learns only the sum of at least %d updates (not reviewed yet)"
+            .formatted(job.round().quorum()),
+        policy.trustedSites() == null
+            ? "masked against a coordinator that follows the rules; not against one that issues"
+                + " certificates: see policy.trusted-sites"
+            : "members and contributors are checked against the %d sites of policy.trusted-sites"
+                .formatted(policy.trusted().size()),
+        members == null
+            ? "members: all sites of round 0; more than two thirds of them open a sum"
+            : "members: %s; %d of them open a sum"
+                .formatted(String.join(", ", members), Members.threshold(members.size(), job)),
+        "members learn the names of the contributors",
+        "weight, metrics and evaluations are not masked",
+        "aggregation.max-share and aggregation.max-norm-ratio are off: nobody sees a site that"
+            + " lies",
+        String.format(
+            Locale.ROOT,
+            "at most %,d bytes follow the values: a nonce, and shares of the mask's key under pads",
+            Members.mostTrailerBytes(job)),
+        "this site's line in the policy.trusted-sites of others: "
+            + site.name()
+            + " "
+            + Certificates.fingerprint(site.material().chain().get(0).getPublicKey()));
   }
 
   private static UpdateExplanation ofPrivate(
@@ -206,10 +248,17 @@ public record UpdateExplanation(
         job.name(),
         refusal,
         job.modelConfig().layout().trainableTensors().stream()
-            .map(t -> new Tensor(t.name(), t.shape(), encoding.byteCount(t.size())))
+            .map(
+                t ->
+                    new Tensor(
+                        t.name(),
+                        t.shape(),
+                        job.masksUpdates()
+                            ? (long) t.size() * MaskFormat.VALUE_BYTES
+                            : encoding.byteCount(t.size())))
             .toList(),
         job.updateBytes(),
-        encoding.describe(),
+        job.masksUpdates() ? "as a masked whole number of 40 bits" : encoding.describe(),
         terms.chunkBytes(),
         (job.updateBytes() - 1) / terms.chunkBytes() + 1,
         terms.transformations(),
@@ -221,7 +270,8 @@ public record UpdateExplanation(
         plan.evaluationExamples(),
         SITE_MESSAGES.stream().map(UpdateExplanation::explain).toList(),
         STAYS_HOME,
-        privacy);
+        privacy,
+        List.of());
   }
 
   private static Message explain(Descriptor message) {
@@ -239,7 +289,7 @@ public record UpdateExplanation(
       if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && !field.isMapField()) {
         addFields(name + ".", field.getMessageType(), fields);
       } else {
-        fields.add(FREE_TEXT.equals(field.getName()) ? name + " (free text)" : name);
+        fields.add(FREE_TEXT.contains(field.getName()) ? name + " (free text)" : name);
       }
     }
   }
@@ -257,6 +307,7 @@ public record UpdateExplanation(
         privacy == null
             ? "Not private: an update can betray the records that it was trained on."
             : String.join("\n", privacy));
+    line(out, "\n%s", String.join("\n  ", masks));
     line(out, "\nIn each round it takes part in, one update of %,d tensors:", tensors.size());
     int nameWidth = tensors.stream().mapToInt(tensor -> tensor.name().length()).max().orElse(0);
     String row = "  %-" + nameWidth + "s  %-14s %,14d bytes";

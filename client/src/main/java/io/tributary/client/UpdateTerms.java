@@ -6,6 +6,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.UpdateRefusedException;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.Members;
 import io.tributary.common.wire.WireLimits;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -30,7 +31,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.T
             Math.max(1, privacy.split().training().length),
             privacy.job().local().steps(),
             privacy.split().heldOut().length),
-        limits.chunkBytesFor(privacy.job().updateBytes()),
+        limits.chunkBytesFor(privacy.job().updateBytes() + Members.mostTrailerBytes(privacy.job())),
         privacy);
   }
 
@@ -41,7 +42,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.T
    *     limits}
    */
   UpdateTerms(JobSpec job, LocalPlan plan, WireLimits limits) {
-    this(job, plan, limits.chunkBytesFor(job.updateBytes()), null);
+    this(job, plan, limits.chunkBytesFor(job.updateBytes() + Members.mostTrailerBytes(job)), null);
   }
 
   /** What happens to an update on the way, one line a stage, in order. */
@@ -55,6 +56,11 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.T
     }
     stages.add("max-abs: an update with a value beyond " + job.update().maxAbs() + " is not sent");
     job.update().encoding().rounding().ifPresent(stages::add);
+    if (job.masksUpdates()) {
+      stages.add(
+          "masked: times its weight, rounded up or down at random to %d bits after the point, and hidden under a new mask"
+              .formatted(job.maskFormat().scaleBits()));
+    }
     return stages;
   }
 

@@ -70,7 +70,11 @@ final class ClientTrainingTest {
 
   private ClientTraining training(LocalUpdate update, LocalEvaluation evaluation) {
     return new ClientTraining(
-        new SiteName("north"), new Fixed(update, evaluation), memory, CrashPoint.NONE);
+        new SiteName("north"),
+        new Fixed(update, evaluation),
+        memory,
+        CrashPoint.NONE,
+        SitePolicy.DEFAULT);
   }
 
   private static byte[] model() {

@@ -30,7 +30,8 @@ final class OutboxDescriptorTest {
         1_024,
         Statements.digest("update").hex(),
         weight,
-        Map.of("training-loss", loss));
+        Map.of("training-loss", loss),
+        null);
   }
 
   private static byte[] sealed(String json) {

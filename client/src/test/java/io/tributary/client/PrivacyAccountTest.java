@@ -96,7 +96,7 @@ class PrivacyAccountTest {
           @Override
           public void checkNotCancelled() {}
         };
-    ClientTraining training = new ClientTraining(SITE, trainer, storage, crash);
+    ClientTraining training = new ClientTraining(SITE, trainer, storage, crash, SitePolicy.DEFAULT);
     return task.kind() == TaskId.Kind.TRAIN
         ? training.train(order, download, control)
         : training.evaluate(order, download, control);

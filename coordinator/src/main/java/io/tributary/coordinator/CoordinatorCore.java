@@ -2,6 +2,7 @@ package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.masks.SiteVerifier;
 import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -15,6 +16,7 @@ import io.tributary.coordinator.store.EjectedSites;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -58,6 +60,8 @@ public final class CoordinatorCore {
    * @param signer signs receipts and log entries
    * @param crash see {@link CrashPoint}
    * @param random of run ids and pseudonym keys: a {@code SecureRandom} but in simulations
+   * @param siteVerifier of masked jobs; without one the masks are left out, which only simulated
+   *     sites accept
    */
   public record Ports(
       Executor owner,
@@ -66,7 +70,20 @@ public final class CoordinatorCore {
       Clock clock,
       ReceiptSigner signer,
       CrashPoint crash,
-      RandomGenerator random) {}
+      RandomGenerator random,
+      Optional<SiteVerifier> siteVerifier) {
+    /** Masks are left out. */
+    public Ports(
+        Executor owner,
+        Timer timer,
+        Executor disk,
+        Clock clock,
+        ReceiptSigner signer,
+        CrashPoint crash,
+        RandomGenerator random) {
+      this(owner, timer, disk, clock, signer, crash, random, Optional.empty());
+    }
+  }
 
   /**
    * What deployments may choose.
@@ -141,7 +158,7 @@ public final class CoordinatorCore {
 
   /** Hears one admitted connection of a site; a new one for each connection. */
   public WireListener listener(SiteName site) {
-    return sites.new Listener(site, ByteString.EMPTY, true);
+    return sites.new Listener(site, ByteString.EMPTY, Caller.CAPABILITIES);
   }
 
   /**
@@ -151,8 +168,7 @@ public final class CoordinatorCore {
   public CompletableFuture<WireListener> admit(Caller caller) {
     return sites
         .admit(caller)
-        .thenApply(
-            in -> sites.new Listener(caller.site(), caller.homeId(), caller.protectsRecords()));
+        .thenApply(in -> sites.new Listener(caller.site(), caller.homeId(), caller.capabilities()));
   }
 
   /** Where sites are seen, ejected and readmitted. */

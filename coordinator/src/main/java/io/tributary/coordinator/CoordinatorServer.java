@@ -4,6 +4,7 @@ import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.HostNames;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.store.CrashPoint;
@@ -28,6 +29,7 @@ import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -116,7 +118,14 @@ public final class CoordinatorServer implements AutoCloseable {
               config.limits().pace(),
               options(config, start),
               new CoordinatorCore.Ports(
-                  owner, owner, disk, clock, signer, start.crash(), new SecureRandom()));
+                  owner,
+                  owner,
+                  disk,
+                  clock,
+                  signer,
+                  start.crash(),
+                  new SecureRandom(),
+                  Optional.of(new SiteCertificates(own.root()))));
       owner.onFailure(core::fail);
       examine(core);
       ledger.beginWriting(); // from here on the home is changed

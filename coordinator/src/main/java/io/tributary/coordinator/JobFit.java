@@ -2,6 +2,7 @@ package io.tributary.coordinator;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.Members;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.WireLimits;
@@ -30,8 +31,9 @@ final class JobFit {
   static void require(JobSpec job, WireLimits limits, long usableDiskBytes) {
     Layout layout = job.modelConfig().layout();
     long modelBytes = (long) layout.parameterCount() * Float.BYTES;
-    long updateBytes = job.updateBytes();
-    int unusedChunkBytes = limits.chunkBytesFor(modelBytes); // throws when it cannot be sent
+    long updateBytes = job.updateBytes() + Members.mostTrailerBytes(job);
+    int unusedChunkBytes =
+        limits.chunkBytesFor(Math.max(modelBytes, updateBytes)); // throws when it cannot be sent
     int sites = job.round().selectedSites();
     if (sites > MAX_SELECTED_SITES) {
       throw new UserErrorException(

@@ -25,9 +25,11 @@ import io.tributary.common.receipts.LogChain;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -81,6 +83,7 @@ public final class JobSheet {
   private List<Section> charts;
   private Section rounds;
   private Section log;
+  private String masks;
   private String privacy;
   private final Map<String, String> troubles = new HashMap<>(); // the newest of each site
 
@@ -237,7 +240,9 @@ public final class JobSheet {
         "RMSE",
         scores.map(Scores::rmse).orElse(null),
         "privacy",
-        privacy);
+        privacy,
+        "masks",
+        masks);
   }
 
   /** Sites that are away come first. */
@@ -463,6 +468,21 @@ public final class JobSheet {
         job.protectsRecords()
             ? spent(records.isEmpty() ? 0 : records.get(records.size() - 1).round() + 1)
             : "no noise is added";
+    masks =
+        JobMasks.members(ledger, row)
+            .map(
+                members ->
+                    "updates are masked, in sums of at least %d; %d of the members %s open a sum. Weights, metrics and evaluations are not masked"
+                        .formatted(
+                            job.round().quorum(),
+                            members.threshold(),
+                            members.names().stream()
+                                .map(SiteName::value)
+                                .collect(Collectors.joining(", "))))
+            .orElse(
+                job.masksUpdates()
+                    ? "no members yet, or a simulation that leaves the masks out"
+                    : "none: the coordinator sees each update");
   }
 
   private static Double score(RoundRecord record) {

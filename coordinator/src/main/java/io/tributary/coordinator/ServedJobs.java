@@ -6,11 +6,13 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
@@ -52,6 +54,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,6 +91,7 @@ final class ServedJobs implements Jobs {
     private final JobTimer timer = new JobTimer(ports.timer());
     private final JobRunner runner;
     private final SortedSet<SiteName> participants = new TreeSet<>();
+    private final Set<SiteName> unable = new HashSet<>(); // the log has said so
 
     private Job(JobRow row, Stores stores, Consumer<RoundRecord> journal) {
       this.row = row;
@@ -105,7 +109,11 @@ final class ServedJobs implements Jobs {
               stores.models(),
               ledger,
               journal,
-              ports.crash());
+              ports.crash(),
+              ports
+                  .siteVerifier()
+                  .filter(any -> row.spec().masksUpdates())
+                  .map(verifier -> new JobMasks(row, ledger, verifier, ports.disk())));
     }
 
     /** As it was when it was taken up. */
@@ -129,6 +137,9 @@ final class ServedJobs implements Jobs {
 
     @Override
     public boolean send(SiteName site, Envelope message) {
+      if (message.hasOpenRequest() && lacking(site, this).isPresent()) {
+        return false;
+      }
       if (message.hasTaskOffer()) {
         TaskId task = TaskId.fromProto(message.getTaskOffer().getKey());
         if (!leases.lease(row.runId(), site, task)) {
@@ -217,7 +228,7 @@ final class ServedJobs implements Jobs {
   private final Map<String, Stores> examined = new HashMap<>();
   private final Map<String, Job> byId = new LinkedHashMap<>();
   private final Map<String, SpoolUploadStore> spools = new ConcurrentHashMap<>();
-  private final Set<SiteName> withoutPrivacy = new HashSet<>();
+  private final Map<SiteName, List<String>> capabilities = new HashMap<>();
   private boolean settlePosted;
   private Optional<Runnable> turnTimer = Optional.empty();
   private final JobViews views;
@@ -488,7 +499,7 @@ final class ServedJobs implements Jobs {
       if (wish.filter(Asked::stop).isPresent()) { // it came while the pause was under way
         end(job.row());
       } else {
-        ledger.setJobState(job.runId(), JobState.PAUSED, PAUSED_BY_OPERATOR);
+        ledger.setJobState(job.runId(), JobState.PAUSED, summary.orElseThrow().reason());
       }
     }
     JobRow now = row(job.runId());
@@ -866,6 +877,7 @@ final class ServedJobs implements Jobs {
   void connected(SiteName site) {
     leases.connected(site);
     settle();
+    all().forEach(job -> job.runner().memberConnected(site));
   }
 
   /** A site is gone. */
@@ -900,25 +912,44 @@ final class ServedJobs implements Jobs {
       changes.forEach(this::tell);
       changes = leases.settle();
     }
-    byId.values().forEach(job -> job.timer.standStill(leases.isHeldUp(job.runId())));
+    byId.values()
+        .forEach(
+            job -> job.timer.standStill(leases.isHeldUp(job.runId()) && !job.runner.isOpening()));
     watchTurn();
   }
 
   /**
-   * Notes what a site's client can do, before it is {@link #connected}: a private job sees no
-   * other.
+   * Notes what a site's client can do, before it is {@link #connected}: a job sees only those that
+   * can do it.
    */
-  void protectsRecords(SiteName site, boolean can) {
-    boolean unusedChanged = can ? withoutPrivacy.remove(site) : withoutPrivacy.add(site);
+  void capable(SiteName site, List<String> can) {
+    capabilities.put(site, can);
+  }
+
+  private Optional<String> lacking(SiteName site, Job job) {
+    JobSpec spec = job.row().spec();
+    Optional<String> lacking =
+        Stream.of(
+                spec.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
+                spec.masksUpdates() ? Caller.MASKED_SUMS : null)
+            .filter(
+                needed ->
+                    needed != null
+                        && !capabilities.getOrDefault(site, Caller.CAPABILITIES).contains(needed))
+            .findFirst();
+    if (lacking.isPresent() && job.unable.add(site)) {
+      LOG.warn(
+          "job={} site={} is not asked: its client lacks {}, update it",
+          spec.name(),
+          site,
+          lacking.get());
+    }
+    return lacking;
   }
 
   private void tell(ClientScheduler.Change change) {
     Optional<JobRunner> runner =
-        find(change.runId())
-            .filter(
-                job ->
-                    !(withoutPrivacy.contains(change.site()) && job.row().spec().protectsRecords()))
-            .map(Job::runner);
+        find(change.runId()).filter(job -> lacking(change.site(), job).isEmpty()).map(Job::runner);
     if (change.isSeen()) {
       runner.ifPresent(job -> job.siteConnected(change.site()));
     } else {

@@ -266,11 +266,11 @@ final class Sites {
   final class Listener implements WireListener {
     private final SiteName site;
     private final ByteString homeId;
-    private final boolean protectsRecords;
+    private final List<String> capabilities;
     private ReadingBudget.Share waiting; // set in opened, before anything else is called
 
-    Listener(SiteName site, ByteString homeId, boolean protectsRecords) {
-      this.protectsRecords = protectsRecords;
+    Listener(SiteName site, ByteString homeId, List<String> capabilities) {
+      this.capabilities = capabilities;
       this.site = site;
       this.homeId = homeId;
     }
@@ -279,7 +279,7 @@ final class Sites {
     public void opened(WireConnection connection) {
       waiting = reading.new Share(connection);
       LOG.info("site={} connected from {}", site, connection.remoteAddress());
-      owner.execute(() -> joined(site, homeId, protectsRecords, connection));
+      owner.execute(() -> joined(site, homeId, capabilities, connection));
     }
 
     @Override
@@ -331,7 +331,7 @@ final class Sites {
   }
 
   private void joined(
-      SiteName site, ByteString homeId, boolean protectsRecords, WireConnection connection) {
+      SiteName site, ByteString homeId, List<String> capabilities, WireConnection connection) {
     if (connected.opened(site, homeId, connection)) {
       jobs.disconnected(site);
     }
@@ -342,7 +342,7 @@ final class Sites {
       if (jobs.count() == 0) { // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
       }
-      jobs.protectsRecords(site, protectsRecords);
+      jobs.capable(site, capabilities);
       boolean trusted = violations.getOrDefault(site, 0) < MAX_VIOLATIONS;
       if (trusted) {
         jobs.connected(site);
@@ -389,6 +389,9 @@ final class Sites {
     try {
       if (message.hasLogRequest()) {
         entries(site, message);
+      } else if (message.hasOpenAnswer()) {
+        jobs.find(TaskId.fromProto(message.getOpenAnswer().getKey()).runId())
+            .ifPresent(job -> job.runner().memberAnswered(site, message.getOpenAnswer()));
       } else if (message.hasCheckAnswer()) {
         checked(site, message.getCheckAnswer());
       } else if (message.hasModelRequest()) {

@@ -69,7 +69,8 @@ class MuteSiteTest {
   private List<RoundRecord> play(Long stallMillis) throws Exception {
     federation = new TlsFederation(directory);
     CoordinatorServer server = federation.start("home", 0, 1);
-    RoundRules rules = new RoundRules(4, null, 3, null, null, null, null, 1, stallMillis, null);
+    RoundRules rules =
+        new RoundRules(4, null, 3, null, null, null, null, 1, stallMillis, null, null);
     var unused = now(server.jobs().submit(TlsFederation.job("mute", 1, 1).with(1, ROUNDS, rules)));
     for (String name : List.of("a", "b", "c")) {
       var unusedSite = federation.site(name, server.port(), 0.5f, task -> {});

@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -106,7 +107,7 @@ class SiteAdmissionTest {
 
   private CompletableFuture<WireListener> hello(ByteString homeId) {
     CompletableFuture<WireListener> answer =
-        core.admit(new Caller(NORTH, homeId, "10.0.0.2:9", true));
+        core.admit(new Caller(NORTH, homeId, "10.0.0.2:9", Caller.CAPABILITIES));
     drain();
     return answer;
   }
@@ -303,7 +304,7 @@ class SiteAdmissionTest {
                     "{name: j, rounds: 1, model: {preset: gpt-tiny, layers: 1}, round: {cohort: 2},"
                         + " local: {learning-rate: 1, steps: 1}, privacy: {protect: record,"
                         + " epsilon: 1, delta: 1.0e-5}}")));
-    open(core.admit(new Caller(NORTH, HERE, "10.0.0.2:9", false)));
+    open(core.admit(new Caller(NORTH, HERE, "10.0.0.2:9", List.of(Caller.MASKED_SUMS))));
     assertThat(now(core.jobs().status()).sites()).isEmpty();
     open(hello(HERE));
     assertThat(now(core.jobs().status()).sites()).hasSize(1);

@@ -8,10 +8,12 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.PageLink;
+import io.tributary.client.data.SiteData;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
@@ -20,6 +22,13 @@ import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.ManagedProcess;
+import io.tributary.simulation.virtual.Attack;
+import io.tributary.simulation.virtual.Partition;
+import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.Simulation;
+import io.tributary.simulation.virtual.SimulationListener;
+import io.tributary.simulation.virtual.SimulationOptions;
+import io.tributary.simulation.virtual.SimulationResult;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -28,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -224,7 +234,41 @@ abstract class Demo<R> {
     }
   }
 
+  /** Says what a masked job has hidden. */
+  final void sayMasked(JobSpec job, JobSummary summary) {
+    if (job.masksUpdates()) {
+      say(
+          "Masked: the coordinator saw only sums of %d updates (docs/privacy.md). The model's"
+              + " digest:%n  %s",
+          job.round().quorum(), summary.modelDigest());
+    }
+  }
+
   static String number(Double value) {
     return value == null ? "-" : String.format(Locale.ROOT, "%.3f", value);
+  }
+
+  static SimulationResult simulate(
+      JobSpec job, SortedMap<SiteName, SiteData> sites, Path out, SimulationListener audience)
+      throws IOException {
+    SimulationResult result =
+        Simulation.run(
+            new SimulationOptions(
+                job,
+                new SimulatedData.Given(sites),
+                "the demo's",
+                sites.size(),
+                Partition.parse("by-file"),
+                0,
+                Math.min(sites.size(), Runtime.getRuntime().availableProcessors()),
+                1,
+                out,
+                Attack.NONE),
+            audience);
+    if (!result.isCompleted()) {
+      throw UserErrorException.failed(
+          "the simulation " + result.outcome() + ": " + result.reason());
+    }
+    return result;
   }
 }

@@ -5,6 +5,8 @@ import picocli.CommandLine.Option;
 
 /** Where a demo's files go: the same for every demo. */
 abstract class DemoOptions {
+  static final String MASKED = "Mask the updates: the coordinator learns only their sum.";
+
   @Option(names = "--home", description = "An empty or new directory for all files; they stay.")
   Path home;
 

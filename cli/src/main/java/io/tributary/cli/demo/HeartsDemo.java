@@ -22,6 +22,7 @@ import io.tributary.coordinator.job.JobSummary;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
+import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -84,6 +85,9 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
         names = "--seed",
         description = "Of the held-out patients and the batches. Default: the job's.")
     private Long seed;
+
+    @Option(names = "--masked", description = MASKED)
+    private boolean masked;
   }
 
   /**
@@ -124,6 +128,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
     long startNanos = System.nanoTime();
     LiveLine.show("fetches the hospitals' files, makes certificates");
     JobSpec stated = JobSpec.read(examples.resolve("job.yaml"));
+    stated = options.masked ? stated.withMasks() : stated;
     JobSpec job = options.seed == null ? stated : Kinds.with(stated, "seed", options.seed);
     Map<String, Object> reading =
         Kinds.parameters(SiteConfig.read(examples.resolve("site.yaml")).data());
@@ -147,6 +152,10 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
     ModelDirectory model = finishedAt(home, HOSPITALS.get(1).site());
     float[] weights = model.weights(model.description());
     say("%nOn held-out patients the federation's model is %s.", summary.scores().sentence());
+    sayMasked(job, summary);
+    if (options.masked) {
+      requireSimulated(job, home, summary.modelDigest());
+    }
     List<Line> lines = compare(job, home, weights);
     double ill = predict(model.description().table(), weights);
     LiveLine.finish();
@@ -162,6 +171,10 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
   /** Shows what private records cost the four hospitals. */
   public PriceOfPrivacy price(double epsilon) throws IOException, InterruptedException {
+    if (options.masked) {
+      throw UserErrorException.usage(
+          "--epsilon simulates, and masks change no score: leave --masked out");
+    }
     var unusedChecked = PriceOfPrivacy.rules(epsilon);
     return inDirectory(
         directory -> {
@@ -195,6 +208,27 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
         });
   }
 
+  private void requireSimulated(JobSpec job, FederationHome home, String digest)
+      throws IOException {
+    LiveLine.show("simulates the job without masks");
+    SortedMap<SiteName, SiteData> sites = new TreeMap<>();
+    home.sites()
+        .forEach(
+            site ->
+                sites.put(
+                    new SiteName(site),
+                    SiteData.read(SiteConfig.read(home.siteConfig(site)).data(), null)));
+    sites.values().forEach(data -> data.examples(job, true, loggedAtItsSite -> {}));
+    String simulated =
+        simulate(job, sites, home.directory().resolve("simulated"), new SimulationListener() {})
+            .modelDigest();
+    if (!simulated.equals(digest)) {
+      throw UserErrorException.failed(
+          "a simulation without masks gives another model, " + simulated);
+    }
+    say("A simulation that leaves the masks out gives the same digest.");
+  }
+
   private byte[] patients(Hospital hospital) throws IOException, InterruptedException {
     String instead =
         "The demo needs a connection to %s, or --data DIR with the files %s from there"
@@ -226,7 +260,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
-    killer = new SiteKiller(federation, HOSPITALS.get(1).site(), 1, true);
+    killer = new SiteKiller(federation, HOSPITALS.get(1).site(), 1, true, true);
     return super.startSites(federation);
   }
 

@@ -11,7 +11,6 @@ import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -20,13 +19,8 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.simulation.virtual.Attack;
-import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.RoundLine;
-import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulationListener;
-import io.tributary.simulation.virtual.SimulationOptions;
-import io.tributary.simulation.virtual.SimulationResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -150,24 +144,7 @@ public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds
                     .records()
                     .split(SharedMemory.splitSecret(name), job)));
     split.values().forEach(data -> data.examples(scoring, true, known -> {}));
-    SimulationResult result =
-        io.tributary.simulation.virtual.Simulation.run(
-            new SimulationOptions(
-                job,
-                new SimulatedData.Given(split),
-                "the demo's",
-                sites.size(),
-                Partition.parse("by-file"),
-                0,
-                Math.min(sites.size(), Runtime.getRuntime().availableProcessors()),
-                1,
-                out,
-                Attack.NONE),
-            audience);
-    if (!result.isCompleted()) {
-      throw UserErrorException.failed(
-          "the simulation " + result.outcome() + ": " + result.reason());
-    }
+    var unusedResult = Demo.simulate(job, split, out, audience);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), job.name()).modelDirectory();
     LocalEvaluation evaluation =

@@ -6,8 +6,11 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.tls.SiteName;
@@ -36,6 +39,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The main job, end to end: three plays split by speaking role, a real coordinator process and one
@@ -63,8 +67,8 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
   @Override
   DemoResult run(Path directory) throws IOException, InterruptedException {
     LiveLine.show("reads the plays, makes certificates");
-    JobSpec job = job();
     Map<String, byte[]> texts = texts();
+    JobSpec job = options.masked ? masked(job(), texts.keySet()) : job();
     FederationHome home =
         FederationHome.create(directory, job, texts, LoopbackPort.free(), Clock.systemUTC());
     introduce(job, texts, home);
@@ -84,6 +88,20 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
     // One site is killed and one more may fail: the rest make the quorum.
     int quorum = Math.max(1, options.sites - 2);
     return job.with(options.seed, options.rounds, job.round().withCohort(options.sites, quorum));
+  }
+
+  /** Rounds wait for the site that is killed, so that the model is that of a simulation. */
+  private static JobSpec masked(JobSpec plain, Set<String> sites) {
+    RoundRules patient =
+        Kinds.with(
+            plain.round().withCohort(sites.size(), sites.size()),
+            "rejoin-grace-millis",
+            plain.round().deadlineMillis());
+    return Kinds.with(
+        Kinds.with(plain, "round", patient),
+        "privacy",
+        new PrivacyRules(
+            null, null, null, true, sites.stream().limit(PrivacyRules.MOST_MEMBERS).toList()));
   }
 
   private Map<String, byte[]> texts() throws IOException {
@@ -109,7 +127,7 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
     List<String> sites = federation.home().sites();
-    killer = new SiteKiller(federation, sites.get(1), options.rounds, false);
+    killer = new SiteKiller(federation, sites.get(1), options.rounds, false, options.masked);
     return super.startSites(federation);
   }
 
@@ -132,6 +150,12 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
         loss(summary.heldOutLossFinal()),
         summary.rounds(),
         seconds);
+    sayMasked(job, summary);
+    if (options.masked && options.kept()) {
+      say(
+          "The same without masks: tributary simulate --job %s --sites %d --partition by-file",
+          home.job(), options.sites);
+    }
     Double alone = options.noBaseline ? null : baseline(job, home, largest);
     if (alone != null) {
       say(

@@ -2,6 +2,7 @@ package io.tributary.cli.demo;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.examples.shakespeare.RoleSites;
 import picocli.CommandLine.Option;
 
@@ -27,10 +28,17 @@ public final class ShakespeareOptions extends DemoOptions {
   @Option(names = "--no-baseline", description = "Train nobody alone for comparison.")
   boolean noBaseline;
 
+  @Option(names = "--masked", description = MASKED)
+  boolean masked;
+
   /** Checks the numbers that no record checks. */
   public ShakespeareOptions checked() {
     Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
-    Checks.range("--sites", sites, RoleSites.MIN_SITES, RoleSites.MAX_SITES);
+    Checks.range(
+        "--sites",
+        sites,
+        masked ? PrivacyRules.FEWEST_MEMBERS : RoleSites.MIN_SITES,
+        RoleSites.MAX_SITES);
     if (!noKill && sites < 3) {
       throw new IllegalArgumentException(
           "--sites is "

@@ -28,6 +28,8 @@ final class SiteKiller {
   private final String victim;
   private final int killRound;
   private final boolean quick;
+  private final boolean awaited; // rounds do not go on without it
+
   private State state = State.WAITING;
 
   /**
@@ -36,7 +38,9 @@ final class SiteKiller {
    * @param quick for rounds of milliseconds: it is killed at whatever it does from then on, and
    *     started again at once
    */
-  SiteKiller(LocalFederation federation, String victim, int rounds, boolean quick) {
+  SiteKiller(
+      LocalFederation federation, String victim, int rounds, boolean quick, boolean awaited) {
+    this.awaited = awaited;
     this.quick = quick;
     this.federation = federation;
     this.victim = victim;
@@ -69,7 +73,7 @@ final class SiteKiller {
             status.history().stream().anyMatch(record -> record.round() == killRound)
                 || status.round() > killRound;
         boolean last = killRound == status.rounds();
-        if (quick ? !connected : over || (last && !connected)) {
+        if (awaited ? !connected : over || (last && !connected)) {
           federation.startSite(victim);
           state = State.RESTARTED;
           return Optional.of("started site " + victim + " again");

@@ -83,7 +83,7 @@ public final class JobLine {
 
   /** Whose work it is that goes on now: when updates are folded, that of all who sent one. */
   private static List<String> atWork(JobStatus status) {
-    boolean folding = "aggregating".equals(status.phase());
+    boolean folding = "opening".equals(status.phase()) || "aggregating".equals(status.phase());
     return status.sites().stream()
         .filter(site -> folding == DONE.contains(site.state()) && !OUT.contains(site.state()))
         .map(JobStatus.Site::site)
@@ -147,7 +147,9 @@ public final class JobLine {
       long part = judging ? ROUND : total == 0 ? 0 : ROUND * done / total;
       left = timeLeft.after("", (status.round() - 1) * ROUND + part, status.rounds() * ROUND);
     }
-    if ("aggregating".equals(status.phase())) {
+    if ("opening".equals(status.phase())) {
+      return "opens the masked sum" + (status.reason() == null ? "" : ": " + status.reason());
+    } else if ("aggregating".equals(status.phase())) {
       return "folds the updates of " + who + left;
     } else if (total == 0) {
       return String.format(

@@ -94,7 +94,7 @@ public record FixedPoint(int scaleBits) {
   }
 
   /** The least k with 2^k ≥ value; exact, unlike a quotient of logarithms. */
-  private static int ceilLog2(double value) {
+  static int ceilLog2(double value) {
     int exponent = Math.getExponent(value);
     return value == Math.scalb(1.0, exponent) ? exponent : exponent + 1;
   }

@@ -82,14 +82,42 @@ public final class ModelAggregator {
       throw new IllegalArgumentException("there is no update to fold: a round needs at least one");
     }
     int most = Math.min(tileValues, aggregator.tileValues(inputs.size()));
+    try (UpdateTiles updates = new UpdateTiles(inputs, layout.trainableCount(), encoding, bytes)) {
+      TileFold rule = aggregator.init(new Aggregator.Spec(format, updates, most));
+      apply(
+          baseModel,
+          (at, length, into) -> {
+            accumulate(rule, updates, at, length);
+            rule.finish(into);
+          },
+          most,
+          output,
+          step);
+      return updates.counts(rule.counted());
+    }
+  }
+
+  /** The one update that a round's updates become. */
+  @FunctionalInterface
+  public interface Aggregate {
+    /** Gives some of its values; they are asked for in order. */
+    void read(long at, int length, double[] into) throws IOException;
+  }
+
+  /** As {@link #fold}, for an aggregate that no rule computes: a masked sum. */
+  public void apply(Path baseModel, Aggregate source, Path output, ServerStep step)
+      throws IOException {
+    apply(baseModel, source, tileValues, output, step);
+  }
+
+  private void apply(Path baseModel, Aggregate source, int most, Path output, ServerStep step)
+      throws IOException {
     try (FloatFile model = FloatFile.open(baseModel);
-        UpdateTiles updates = new UpdateTiles(inputs, layout.trainableCount(), encoding, bytes);
         FloatFile before = stateBefore(step);
         FloatFile after =
             step.stateAfter().isPresent() ? FloatFile.create(step.stateAfter().get()) : null;
         FloatFile out = FloatFile.create(output)) {
       float[][] state = new float[step.optimizer().stateVectors()][most];
-      TileFold tiles = aggregator.init(new Aggregator.Spec(format, updates, most));
       long updateAt = 0; // values of the update before this tensor: frozen ones are not in it
       for (int i = 0; i < layout.tensors().size(); ) {
         boolean trainable = layout.tensors().get(i).trainable();
@@ -107,7 +135,7 @@ public final class ModelAggregator {
           model.read(at, base, 0, length);
           if (trainable) {
             long updateTile = updateAt + at - start;
-            aggregateTile(tiles, updates, updateTile, length);
+            source.read(updateTile, length, aggregate);
             readState(step.optimizer(), before, updateTile, length, state);
             step.optimizer().step(base, aggregate, state, length, step.learningRate(), result);
             for (int vector = 0; vector < state.length; vector++) {
@@ -118,11 +146,10 @@ public final class ModelAggregator {
         }
         updateAt += trainable ? end - start : 0;
       }
-      return updates.counts(tiles.counted());
     }
   }
 
-  private void aggregateTile(TileFold tiles, UpdateTiles updates, long at, int length)
+  private void accumulate(TileFold tiles, UpdateTiles updates, long at, int length)
       throws IOException {
     tiles.begin(length);
     for (int i = 0; i < updates.count(); i++) {
@@ -131,7 +158,6 @@ public final class ModelAggregator {
         tiles.accumulate(i, delta);
       }
     }
-    tiles.finish(aggregate);
   }
 
   /** Opens the state that the round before left; null if there is none. */

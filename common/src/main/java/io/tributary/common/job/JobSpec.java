@@ -5,6 +5,7 @@ import io.tributary.common.algorithm.Aggregator;
 import io.tributary.common.algorithm.FixedPoint;
 import io.tributary.common.algorithm.L2Clip;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.Update;
 import io.tributary.common.algorithm.UpdatePipeline;
@@ -177,6 +178,12 @@ public record JobSpec(
     Checks.required("round", round);
     update = update == null ? UpdateRules.DEFAULT : update;
     aggregation = aggregation == null ? AggregationRules.DEFAULT : aggregation;
+    if (privacy != null && privacy.masked() != null) {
+      update = PrivacyRules.masked(update, aggregation, round);
+      aggregation = aggregation.unbounded();
+    } else {
+      Checks.absent("round.opening-millis", round.openingMillis(), "privacy.masked true");
+    }
     aggregation.rule().requireEnough("round.quorum", round.quorum());
     aggregation.rule().requireNotTooMany("round.cohort", round.cohort());
     server = server == null ? ServerRules.DEFAULT : server;
@@ -313,9 +320,28 @@ public record JobSpec(
     return privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
   }
 
-  /** Length of an update. */
+  /** Whether the coordinator learns only the sum of the updates. */
+  public boolean masksUpdates() {
+    return privacy != null && privacy.masked() != null;
+  }
+
+  /** The numbers in which the updates of a masked job are added. */
+  public MaskFormat maskFormat() {
+    return PrivacyRules.format(update, aggregation, round);
+  }
+
+  /** The same job with masks. */
+  public JobSpec withMasks() {
+    return Kinds.with(
+        this,
+        "privacy",
+        Kinds.with(privacy == null ? new PrivacyRules(null, null, null) : privacy, "masked", true));
+  }
+
+  /** Length of an update's values. */
   public long updateBytes() {
-    return update.encoding().byteCount(modelConfig().layout().trainableCount());
+    return (long) modelConfig().layout().trainableCount()
+        * (masksUpdates() ? MaskFormat.VALUE_BYTES : update.encoding().valueBytes());
   }
 
   /** The format in which this job's updates are added. */

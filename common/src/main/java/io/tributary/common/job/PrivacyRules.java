@@ -1,10 +1,19 @@
 package io.tributary.common.job;
 
+import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.MaskFormat;
+import io.tributary.common.algorithm.UnweightedMean;
+import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.tls.SiteName;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 
@@ -14,8 +23,24 @@ import java.util.Objects;
  * @param protect default none
  * @param epsilon of the whole job
  * @param delta below 1 / records of every site
+ * @param masked whether the coordinator learns only the sum of the updates; absent if not
+ * @param members the sites that open masked sums; default: all
  */
-public record PrivacyRules(Protect protect, Double epsilon, Double delta) {
+public record PrivacyRules(
+    Protect protect, Double epsilon, Double delta, Boolean masked, List<String> members) {
+  /** Of a committee, and of a masked sum. */
+  public static final int FEWEST_MEMBERS = 3;
+
+  /** Of a committee. */
+  public static final int MOST_MEMBERS = 10;
+
+  private static final long MASKED_MAX_WEIGHT = 65_536;
+
+  /** Without masks. */
+  public PrivacyRules(Protect protect, Double epsilon, Double delta) {
+    this(protect, epsilon, delta, null, null);
+  }
+
   /** What is protected. */
   public enum Protect {
     NONE,
@@ -30,6 +55,21 @@ public record PrivacyRules(Protect protect, Double epsilon, Double delta) {
   /** Checks that the numbers are there exactly if something is protected. */
   public PrivacyRules {
     protect = protect == null ? Protect.NONE : protect;
+    masked = Boolean.TRUE.equals(masked) ? masked : null;
+    if (masked == null) {
+      Checks.absent("privacy.members", members, "privacy.masked true");
+    } else if (members != null) {
+      Checks.range("the number of privacy.members", members.size(), FEWEST_MEMBERS, MOST_MEMBERS);
+      if (members.stream()
+              .filter(name -> name != null && SiteName.ifValid(name).isPresent())
+              .distinct()
+              .count()
+          < members.size()) {
+        throw new IllegalArgumentException(
+            "privacy.members is " + members + " but must be names of sites, each once");
+      }
+      members = members.stream().sorted().toList();
+    }
     if (protect == Protect.RECORD) {
       requireBounds(epsilon, delta, "privacy.protect record");
     } else {
@@ -74,5 +114,43 @@ public record PrivacyRules(Protect protect, Double epsilon, Double delta) {
     if (stated && protect == Protect.RECORD) {
       throw new IllegalArgumentException(what + " does not go with privacy.protect record: " + why);
     }
+  }
+
+  /** Refuses what a masked sum cannot do; returns the bounds of its updates. */
+  static UpdateRules masked(UpdateRules update, AggregationRules aggregation, RoundRules round) {
+    if (!(aggregation.rule() instanceof WeightedMean
+        || aggregation.rule() instanceof UnweightedMean)) {
+      throw new IllegalArgumentException(
+          "aggregation.rule is "
+              + aggregation.name()
+              + ", which needs single updates, and privacy.masked hides them: use weighted-mean or"
+              + " unweighted-mean");
+    }
+    if (!(update.encoding() instanceof Float32Encoding)) {
+      throw new IllegalArgumentException(
+          "update.encoding is "
+              + update.encoding().name()
+              + " but with privacy.masked every value has 5 bytes: leave it out");
+    }
+    if (round.quorum() < FEWEST_MEMBERS) {
+      throw new IllegalArgumentException(
+          "round.quorum is "
+              + round.quorum()
+              + " but must be at least 3 with privacy.masked: a smaller sum hides nothing from"
+              + " those in it");
+    }
+    UpdateRules bounds =
+        update.maxWeight().equals(UpdateRules.DEFAULT.maxWeight())
+            ? Kinds.with(update, "max-weight", MASKED_MAX_WEIGHT)
+            : update;
+    MaskFormat unusedChecked = format(bounds, aggregation, round);
+    return bounds;
+  }
+
+  static MaskFormat format(UpdateRules update, AggregationRules aggregation, RoundRules round) {
+    return MaskFormat.forBounds(
+        round.selectedSites(),
+        aggregation.rule() instanceof UnweightedMean ? 1 : update.maxWeight(),
+        update.maxAbs());
   }
 }

@@ -22,6 +22,8 @@ import java.math.RoundingMode;
  *     asked; default ten times the longest pause that the site has shown, at least a minute
  * @param evaluationQuorum share of the asked sites that must answer for a held-out loss to count;
  *     default a half
+ * @param openingMillis how long a masked round waits for its members before the job is paused;
+ *     default an hour
  */
 public record RoundRules(
     Integer cohort,
@@ -33,7 +35,8 @@ public record RoundRules(
     Long startWaitMillis,
     Integer maxAttempts,
     Long stallMillis,
-    Double evaluationQuorum) {
+    Double evaluationQuorum,
+    Long openingMillis) {
 
   /** Most sites in one cohort. */
   public static final int MAX_COHORT = Aggregator.MAX_UPDATES;
@@ -67,6 +70,9 @@ public record RoundRules(
     Checks.range("round.start-wait-millis", startWaitMillis, 1, MAX_WAIT_MILLIS);
     maxAttempts = maxAttempts == null ? 3 : maxAttempts;
     Checks.range("round.max-attempts", maxAttempts, 1, 1000);
+    if (openingMillis != null) {
+      Checks.range("round.opening-millis", openingMillis, 1, MAX_WAIT_MILLIS);
+    }
     if (stallMillis != null) {
       Checks.range("round.stall-millis", stallMillis, 1, MAX_WAIT_MILLIS);
     }
@@ -76,7 +82,7 @@ public record RoundRules(
   }
 
   /**
-   * Rules with the defaults of the last two: they are absent then from the job's canonical form.
+   * Rules with the defaults of the last three: they are absent then from the job's canonical form.
    */
   public RoundRules(
       Integer cohort,
@@ -97,6 +103,7 @@ public record RoundRules(
         startWaitMillis,
         maxAttempts,
         null,
+        null,
         null);
   }
 
@@ -112,7 +119,8 @@ public record RoundRules(
         startWaitMillis,
         maxAttempts,
         stallMillis,
-        evaluationQuorum);
+        evaluationQuorum,
+        openingMillis);
   }
 
   /** The share of the asked sites that must answer for a held-out loss to count. */
@@ -127,5 +135,10 @@ public record RoundRules(
         .multiply(BigDecimal.valueOf(cohort))
         .setScale(0, RoundingMode.CEILING)
         .intValueExact();
+  }
+
+  /** How long a masked round waits for its members. */
+  public long longestOpeningMillis() {
+    return openingMillis == null ? 3_600_000 : openingMillis;
   }
 }

@@ -2,6 +2,7 @@ package io.tributary.common.receipts;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.tls.CertificateRole;
+import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.PeerRefusedException;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -9,18 +10,13 @@ import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.Signature;
-import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
-import java.security.cert.PKIXParameters;
-import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.EdECPublicKey;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.Date;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Verifies what a receipt signer of one federation signed while its certificate was in date: by the
@@ -146,7 +142,7 @@ public final class CertifiedVerifier implements StatementVerifier {
 
   private void requireTrusted(X509Certificate certificate, Instant time) throws StatementException {
     try {
-      validate(certificate, time);
+      Certificates.validate(root, List.of(certificate), time);
     } catch (GeneralSecurityException refusal) {
       throw new StatementException(
           "the signer's certificate " + reason(certificate, time), refusal);
@@ -156,16 +152,6 @@ public final class CertifiedVerifier implements StatementVerifier {
     } catch (PeerRefusedException e) {
       throw new StatementException("the signer's certificate " + e.getMessage(), e);
     }
-  }
-
-  private void validate(X509Certificate certificate, Instant time) throws GeneralSecurityException {
-    PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(root, null)));
-    parameters.setRevocationEnabled(false);
-    parameters.setDate(Date.from(time));
-    CertPathValidator.getInstance("PKIX")
-        .validate(
-            CertificateFactory.getInstance("X.509").generateCertPath(List.of(certificate)),
-            parameters);
   }
 
   private String reason(X509Certificate certificate, Instant time) {

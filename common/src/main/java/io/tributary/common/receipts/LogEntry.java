@@ -30,6 +30,7 @@ import java.util.function.Function;
  *     entry 0, and for plain averaging. The next round starts from it as from the weights, so
  *     without it no round could be aggregated again, or tell that the state was exchanged
  * @param publishedAt by the coordinator's clock; cut to milliseconds
+ * @param opened how a masked round's sum was opened
  */
 public record LogEntry(
     String runId,
@@ -42,7 +43,49 @@ public record LogEntry(
     List<Dropped> dropped,
     Digest resultDigest,
     Optional<Digest> optimizerState,
-    Instant publishedAt) {
+    Instant publishedAt,
+    Optional<Opened> opened) {
+  /** Of a round without masks. */
+  public LogEntry(
+      String runId,
+      int sequence,
+      Digest previousHash,
+      Digest jobDigest,
+      int attempt,
+      Digest baseDigest,
+      List<Folded> folded,
+      List<Dropped> dropped,
+      Digest resultDigest,
+      Optional<Digest> optimizerState,
+      Instant publishedAt) {
+    this(
+        runId,
+        sequence,
+        previousHash,
+        jobDigest,
+        attempt,
+        baseDigest,
+        folded,
+        dropped,
+        resultDigest,
+        optimizerState,
+        publishedAt,
+        Optional.empty());
+  }
+
+  /**
+   * The digests of the committee and of the sum of the keys, and the pseudonyms of the members that
+   * gave it.
+   */
+  public record Opened(Digest committee, Digest key, List<String> by) {
+    /** Checks the pseudonyms. */
+    public Opened {
+      by = List.copyOf(by);
+      by.forEach(Pseudonyms::require);
+      requireSorted("opening", by, Function.identity());
+    }
+  }
+
   /** Of {@code LogEntryBody}. */
   public static final int FORMAT = 1;
 

@@ -72,6 +72,13 @@ public final class StatementBodies {
             .setResultDigest(bytes(entry.resultDigest()))
             .setPublishedAtMillis(entry.publishedAt().toEpochMilli());
     entry.optimizerState().ifPresent(state -> body.setOptimizerStateDigest(bytes(state)));
+    entry
+        .opened()
+        .ifPresent(
+            opened ->
+                body.setCommitteeDigest(bytes(opened.committee()))
+                    .setOpenedKeyDigest(bytes(opened.key()))
+                    .addAllOpenedBy(opened.by()));
     for (LogEntry.Folded update : entry.folded()) {
       FoldedUpdate.Builder folded =
           FoldedUpdate.newBuilder()
@@ -143,7 +150,14 @@ public final class StatementBodies {
               read.getOptimizerStateDigest().isEmpty()
                   ? Optional.empty()
                   : Optional.of(digest(read.getOptimizerStateDigest())),
-              Instant.ofEpochMilli(read.getPublishedAtMillis()));
+              Instant.ofEpochMilli(read.getPublishedAtMillis()),
+              read.getCommitteeDigest().isEmpty()
+                  ? Optional.empty()
+                  : Optional.of(
+                      new LogEntry.Opened(
+                          digest(read.getCommitteeDigest()),
+                          digest(read.getOpenedKeyDigest()),
+                          read.getOpenedByList())));
         });
   }
 

@@ -29,6 +29,12 @@ public enum CrashMoment {
   RECEIPT_SENT,
   /** It is durable which updates will be folded; nothing is folded. */
   ATTEMPT_CLOSED,
+  /** A masked job's committee is durable; no site has seen it. */
+  COMMITTEE_FOUNDED,
+  /** The members were asked to sign a masked round's set. */
+  MEMBERS_ASKED,
+  /** The sum of a masked round's keys is durable; nothing is folded. */
+  KEY_OPENED,
   /** The new weights are in an unsealed file. */
   UPDATES_FOLDED,
   /** The new weights are durable under their digest; the old model is the head. */
@@ -47,6 +53,10 @@ public enum CrashMoment {
   JOB_ENDED,
 
   // A site's.
+  /** The key of a masked run is durable; it is not stated. */
+  KEY_MADE,
+  /** A member's entry of a set is durable; nothing is signed. */
+  SET_RECORDED,
   /** The model is there whole; training has not begun. */
   MODEL_RECEIVED,
   /** Training is done; the update is in memory only. */

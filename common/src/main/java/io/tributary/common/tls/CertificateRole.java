@@ -68,7 +68,7 @@ public enum CertificateRole {
   }
 
   /** Whether a certificate's extended key usage, if it has one, includes this role. */
-  boolean isAllowedBy(X509Certificate certificate) {
+  public boolean isAllowedBy(X509Certificate certificate) {
     try {
       List<String> usages = certificate.getExtendedKeyUsage();
       return usages == null || usages.contains(extendedKeyUsage);

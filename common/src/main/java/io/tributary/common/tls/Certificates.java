@@ -3,13 +3,20 @@ package io.tributary.common.tls;
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Sha256;
+import java.security.GeneralSecurityException;
 import java.security.PublicKey;
+import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateEncodingException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** What authority, coordinator, client and doctor all read from a certificate in the same way. */
 public final class Certificates {
@@ -89,5 +96,15 @@ public final class Certificates {
   public static String owner(X509Certificate certificate) {
     return OneLine.of(
         certificate.getSubjectX500Principal().getName().replaceAll("^CN=|,O=Tributary$", ""));
+  }
+
+  /** Checks by PKIX that a chain led to the root at that time. */
+  public static void validate(X509Certificate root, List<X509Certificate> chain, Instant time)
+      throws GeneralSecurityException {
+    PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(root, null)));
+    parameters.setRevocationEnabled(false);
+    parameters.setDate(Date.from(time));
+    CertPathValidator.getInstance("PKIX")
+        .validate(CertificateFactory.getInstance("X.509").generateCertPath(chain), parameters);
   }
 }

@@ -214,18 +214,13 @@ public record TlsMaterial(
   /** Whether what the private key signs holds under the public one. */
   public static boolean belongTogether(PrivateKey privateKey, PublicKey publicKey) {
     byte[] probe = {'t', 'r', 'i', 'b'};
-    String algorithm =
-        switch (publicKey.getAlgorithm()) {
-          case "EC" -> "SHA256withECDSA";
-          case "RSA" -> "SHA256withRSA";
-          default -> "Ed25519";
-        };
+
     try {
-      Signature signer = Signature.getInstance(algorithm);
+      Signature signer = signature(publicKey);
       signer.initSign(privateKey);
       signer.update(probe);
       byte[] signature = signer.sign();
-      Signature verifier = Signature.getInstance(algorithm);
+      Signature verifier = signature(publicKey);
       verifier.initVerify(publicKey);
       verifier.update(probe);
       return verifier.verify(signature);
@@ -236,5 +231,15 @@ public record TlsMaterial(
 
   private static UserErrorException failed(String message) {
     return new UserErrorException(Kind.FAILED, message);
+  }
+
+  /** The signature scheme of a certificate's key. */
+  public static Signature signature(PublicKey key) throws GeneralSecurityException {
+    return Signature.getInstance(
+        switch (key.getAlgorithm()) {
+          case "EC" -> "SHA256withECDSA";
+          case "RSA" -> "SHA256withRSA";
+          default -> "Ed25519";
+        });
   }
 }

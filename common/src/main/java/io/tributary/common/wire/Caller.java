@@ -2,6 +2,7 @@ package io.tributary.common.wire;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.tls.SiteName;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -10,11 +11,17 @@ import java.util.Objects;
  * @param site whose certificate it showed
  * @param homeId random bytes of the directory in which it keeps its state; empty when it says none
  * @param address where it calls from
- * @param protectsRecords whether it has said {@link #PRIVATE_RECORDS}
+ * @param capabilities those of {@link #CAPABILITIES} that it has said
  */
-public record Caller(SiteName site, ByteString homeId, String address, boolean protectsRecords) {
+public record Caller(SiteName site, ByteString homeId, String address, List<String> capabilities) {
   /** The capability without which a site is not asked for a private job. */
   public static final String PRIVATE_RECORDS = "private-records/1";
+
+  /** The same for a masked job. */
+  public static final String MASKED_SUMS = "masked-sums/1";
+
+  /** All that this version knows. */
+  public static final List<String> CAPABILITIES = List.of(PRIVATE_RECORDS, MASKED_SUMS);
 
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;

@@ -8,8 +8,10 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.ModelRequest;
+import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.common.wire.v1.TaskAccepted;
 import io.tributary.common.wire.v1.TaskAnswer;
 import io.tributary.common.wire.v1.TaskProgress;
@@ -90,6 +92,26 @@ public final class ClientMessages {
    */
   public static ChunkSet lackingOf(Manifest update, UploadStatus status) {
     return ChunkSet.fromBytes(update.chunkCount(), status.getLackingChunks().toByteArray());
+  }
+
+  /**
+   * Adds the site's key of a masked run to an acceptance, or with the context (hexadecimal) to an
+   * upload offer.
+   */
+  public static Envelope masked(Envelope plain, Optional<SignedStatement> siteKey, String context) {
+    Envelope.Builder message = plain.toBuilder();
+    if (plain.hasTaskAnswer()) {
+      siteKey.ifPresent(message.getTaskAnswerBuilder().getAcceptedBuilder()::setSiteKey);
+    } else if (context != null) {
+      siteKey.ifPresent(
+          message.getUploadOfferBuilder().setContext(ByteString.fromHex(context))::setSiteKey);
+    }
+    return message.build();
+  }
+
+  /** Answers as a member. */
+  public static Envelope opening(TaskId task, OpenAnswer.Builder answer) {
+    return Envelope.newBuilder().setOpenAnswer(answer.setKey(task.toProto())).build();
   }
 
   /** Asks the coordinator to count an update, all of whose chunks were sent. */

@@ -62,7 +62,9 @@ record CoordinatorGreeting(
                 site.name(),
                 hello.getHomeId(),
                 address,
-                hello.getCapabilitiesList().contains(Caller.PRIVATE_RECORDS)))
+                Caller.CAPABILITIES.stream()
+                    .filter(hello.getCapabilitiesList()::contains)
+                    .toList()))
         .thenApply(
             listener ->
                 new Agreement(

@@ -1,5 +1,6 @@
 package io.tributary.common.wire;
 
+import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.store.Sha256;
 import java.nio.ByteBuffer;
@@ -106,5 +107,10 @@ public final class Digest implements Comparable<Digest> {
   @Override
   public String toString() {
     return hex();
+  }
+
+  /** As messages carry it. */
+  public ByteString toProto() {
+    return ByteString.copyFrom(value);
   }
 }

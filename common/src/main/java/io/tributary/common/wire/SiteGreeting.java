@@ -27,7 +27,7 @@ record SiteGreeting(
             .setSoftware(software)
             .setSiteName(site.value())
             .setHomeId(homeId)
-            .addCapabilities(Caller.PRIVATE_RECORDS)
+            .addAllCapabilities(Caller.CAPABILITIES)
             .build();
     return Optional.of(Envelope.newBuilder().setHello(hello).build());
   }

@@ -18,7 +18,7 @@ import java.util.OptionalLong;
 
 /** The round machine's tasks as rows of the ledger, and back. */
 final class AttemptRows {
-  private static final String DURABLE = "durable";
+  static final String DURABLE = "durable";
   private static final String DROPPED = "dropped";
   private static final String LATE = "late";
   private static final String REFUSED = "refused";

@@ -6,6 +6,7 @@ import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import java.time.Clock;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -14,6 +15,7 @@ import java.util.function.Consumer;
  * @param wallClock for time stamps in records; all else goes by the timer
  * @param journal is given the records of ended attempts
  * @param crash is called at the moments at which a crash would hurt most
+ * @param masks of a masked job, unless a simulation leaves them out
  */
 record JobContext(
     JobRow job,
@@ -29,7 +31,8 @@ record JobContext(
     Consumer<RoundRecord> journal,
     CrashPoint crash,
     ActivityMeter activity,
-    ProgressWatch progress) {
+    ProgressWatch progress,
+    Optional<JobMasks> masks) {
 
   JobSpec spec() {
     return job.spec();

@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -11,6 +12,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.LogRequest;
+import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.TaskKey;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
@@ -23,6 +25,7 @@ import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundPlan;
+import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
@@ -85,6 +88,7 @@ public final class JobRunner {
   private final long startedMillis;
   private Optional<Phase> open = Optional.empty();
   private Optional<Halt> halt = Optional.empty();
+  private Runnable cancelGathering; // while named members are waited for; else null
 
   // ---- what people are told ----
   private String state = "starting";
@@ -123,7 +127,8 @@ public final class JobRunner {
       ModelStore models,
       Ledger ledger,
       Consumer<RoundRecord> journal,
-      CrashPoint crash) {
+      CrashPoint crash,
+      Optional<JobMasks> masks) {
     this.context =
         new JobContext(
             job,
@@ -139,7 +144,8 @@ public final class JobRunner {
             journal,
             crash,
             new ActivityMeter(),
-            new ProgressWatch(job.spec().round().stallMillis(), timer, gateway::movedBytes));
+            new ProgressWatch(job.spec().round().stallMillis(), timer, gateway::movedBytes),
+            masks);
     this.answers = new LedgerAnswers(ledger, limits);
     this.messages = new TaskMessages(context, answers);
     this.history = new RoundHistory(context);
@@ -183,6 +189,38 @@ public final class JobRunner {
     if (!done.isDone()) {
       head.ifPresent(model -> sendNewestEntry(site));
     }
+    if (cancelGathering != null && missingMembers().isEmpty() && !isHalted()) {
+      cancelGathering.run();
+      cancelGathering = null;
+      evaluateInitial(head.orElseThrow());
+    }
+  }
+
+  /** A site connected, whichever job it works for: openings are no tasks. */
+  public void memberConnected(SiteName site) {
+    roundDriver().flatMap(RoundDriver::opening).ifPresent(opening -> opening.connected(site));
+  }
+
+  /** A member answered; an answer that is not needed any more is ignored. */
+  public void memberAnswered(SiteName site, OpenAnswer answer) {
+    roundDriver().ifPresent(driver -> driver.openAnswered(site, answer));
+  }
+
+  /** Whether the job waits for its members only, whom no other job keeps from it. */
+  public boolean isOpening() {
+    return open.filter(phase -> phase.state() instanceof RoundState.Opening).isPresent();
+  }
+
+  private Optional<RoundDriver> roundDriver() {
+    return open.filter(RoundDriver.class::isInstance).map(RoundDriver.class::cast);
+  }
+
+  private List<SiteName> missingMembers() {
+    return context.masks().isEmpty()
+        ? List.of()
+        : JobMasks.named(context.spec()).stream()
+            .filter(site -> !connected.contains(site))
+            .toList();
   }
 
   /** A site's connection is gone, and with it what it said and was not answered. */
@@ -421,6 +459,28 @@ public final class JobRunner {
 
   private void evaluateInitial(ModelReference initial) {
     RoundRules rules = context.spec().round();
+    if (!missingMembers().isEmpty()) {
+      isAnswering = true;
+      LOG.info(
+          "job={} waits up to {} ms for its members {}",
+          context.runId(),
+          rules.startWaitMillis(),
+          missingMembers());
+      cancelGathering =
+          context
+              .timer()
+              .schedule(
+                  startedMillis + rules.startWaitMillis(),
+                  () -> {
+                    if (!isHalted()) {
+                      end(
+                          JobState.FAILED,
+                          "the members %s did not connect within %s ms with a client that can mask: start them, or change privacy.members"
+                              .formatted(missingMembers(), rules.startWaitMillis()));
+                    }
+                  });
+      return;
+    }
     history.start();
     evaluate( // the job's sites are still coming, and all are waited for
         evaluationPlan(rules.cohort(), rules.startWaitMillis(), Optional.empty()),
@@ -507,6 +567,14 @@ public final class JobRunner {
   }
 
   private void train(ModelReference base, Optional<Recovered> recovered) {
+    try {
+      if (context.masks().isPresent()) {
+        context.masks().get().found(context.crash());
+      }
+    } catch (StatementException e) {
+      end(JobState.FAILED, e.getMessage());
+      return;
+    }
     state = "training";
     RoundRules rules = context.spec().round();
     Pace pace = context.pace();
@@ -524,7 +592,8 @@ public final class JobRunner {
             pace.retryPauseMillis(),
             pace.aggregationLimitMillis(),
             rules.maxAttempts(),
-            context.progress().unresponsive());
+            context.progress().unresponsive(),
+            context.masks().map(JobMasks::plan));
     open(new RoundDriver(context, messages, plan, base, recovered, history, this::roundEnded));
   }
 
@@ -543,6 +612,7 @@ public final class JobRunner {
     } else if (ending instanceof RoundDriver.Failed failed) {
       roundFailed(failed.reason());
     } else {
+      halt = halt.or(() -> Optional.of(new Halt(true, ((RoundDriver.SetAside) ending).reason())));
       haltWhenIdle();
     }
   }
@@ -729,15 +799,27 @@ public final class JobRunner {
 
   /** The job as it stands now. */
   public JobStatus status() {
+    boolean gathering = cancelGathering != null && !isHalted();
     return new JobStatus(
         context.job().name(),
         state,
-        reason,
+        gathering
+            ? "waits for its members " + missingMembers()
+            : roundDriver()
+                .flatMap(RoundDriver::opening)
+                .map(opening -> opening.obstacles(true))
+                .orElse(reason),
         round,
         context.spec().rounds(),
         open.map(phase -> phase.state().attempt()).orElse(null),
         open.map(phase -> phase.state().label()).orElse(null),
-        open.flatMap(Phase::waiting).orElse(null),
+        gathering
+            ? new JobStatus.Waiting(
+                connected.size(),
+                connected.size() + missingMembers().size(),
+                Math.max(
+                    0, startedMillis + context.spec().round().startWaitMillis() - context.now()))
+            : open.flatMap(Phase::waiting).orElse(null),
         head.map(ModelReference::digest).orElse(null),
         sites(),
         history.recent(),

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param job its name
  * @param state {@code starting}, {@code training}, {@code evaluating}, {@code completed}, {@code
  *     failed}, {@code stopped}, {@code paused} or {@code suspended}
- * @param reason why it failed or stopped
+ * @param reason why it failed or stopped, or which members it waits for
  * @param round the round in work, or the last one
  * @param rounds how many there will be
  * @param attempt at the round in work

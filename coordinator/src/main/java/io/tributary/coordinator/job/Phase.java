@@ -2,6 +2,7 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.TaskAnswer;
@@ -75,9 +76,16 @@ abstract class Phase {
   /** Whether something is still expected of the site's task. */
   abstract boolean isOpen(SiteName site, TaskId task);
 
+  /** Whether the phase may give a site a task. */
+  boolean admits(SiteName site) {
+    return true;
+  }
+
   /** A site connected. */
   final void connected(SiteName site) {
-    happened(new RoundEvent.SiteConnected(context.now(), site));
+    if (admits(site)) {
+      happened(new RoundEvent.SiteConnected(context.now(), site));
+    }
   }
 
   /** A site's connection is gone. */
@@ -102,6 +110,14 @@ abstract class Phase {
     if (!isOpen(site, task)) {
       messages.answerOnce(site, task);
     } else if (answer.hasAccepted()) {
+      Optional<String> badKey =
+          context
+              .masks()
+              .filter(any -> answer.getAccepted().hasSiteKey())
+              .flatMap(masks -> masks.stated(site, answer.getAccepted().getSiteKey()));
+      if (badKey.isPresent()) {
+        throw new ProtocolException(badKey.get());
+      }
       messages.accepted(site, task, answer, model);
       happened(new RoundEvent.TaskAccepted(context.now(), site, task.attempt()));
     } else {

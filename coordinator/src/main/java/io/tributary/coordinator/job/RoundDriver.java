@@ -1,7 +1,13 @@
 package io.tributary.coordinator.job;
 
+import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.FoldInput;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.masks.MaskKey;
+import io.tributary.common.masks.MaskedRound;
+import io.tributary.common.masks.MaskedSum;
+import io.tributary.common.masks.Members;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -9,9 +15,11 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.common.wire.v1.UploadOffer;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.MaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationEvent;
 import io.tributary.coordinator.round.Recovered;
@@ -26,6 +34,8 @@ import io.tributary.coordinator.round.SiteTask;
 import io.tributary.coordinator.round.Step;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,6 +45,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +72,7 @@ final class RoundDriver extends Phase {
   record Failed(String reason) implements Ending {}
 
   /** The ledger keeps the round for a later driver. */
-  record SetAside() implements Ending {}
+  record SetAside(String reason) implements Ending {}
 
   private record Offered(TaskId task, UploadStore.UploadFacts facts) {}
 
@@ -79,13 +90,16 @@ final class RoundDriver extends Phase {
 
   private final Queue<UploadRow> committedRows = new ArrayDeque<>(); // read, and not taken yet
   private int uploadsRead;
+  private Optional<Opening> opening = Optional.empty(); // while members are asked
+
   private RoundState state;
   private Optional<ModelReference> published = Optional.empty();
   private RoundEffect.RecordAttempt committed;
 
   private Runnable cancelTick = () -> {};
   private boolean ended;
-  private boolean pausing;
+  private String pausing; // why; null unless the round is to be set aside
+
   private boolean detached;
 
   /**
@@ -116,15 +130,16 @@ final class RoundDriver extends Phase {
   void begin(SortedSet<SiteName> connected) {
     long now = context.now();
     watchProgress();
+    connected.removeIf(site -> !admits(site));
     apply(
         recovered
-            .map(known -> machine.resume(now, connected, known))
+            .map(known -> machine.resume(now, connected, withOpeningTime(known)))
             .orElseGet(() -> machine.step(state, new RoundEvent.Began(now, connected))));
   }
 
   @Override
   boolean pause(String reason) {
-    pausing = true;
+    pausing = reason;
     if (state instanceof RoundState.Aggregating) {
       return false;
     }
@@ -143,8 +158,8 @@ final class RoundDriver extends Phase {
 
   @Override
   void suspend() {
-    if (!detached && state instanceof Collecting collecting) {
-      recordElapsed(collecting);
+    if (!detached) {
+      recordElapsed(state);
     }
     abandon();
   }
@@ -152,6 +167,7 @@ final class RoundDriver extends Phase {
   @Override
   void abandon() {
     detached = true;
+    opening = Optional.empty();
     context.progress().end();
     cancelTick.run();
     cancelWake();
@@ -181,13 +197,18 @@ final class RoundDriver extends Phase {
 
   @Override
   Optional<JobStatus.Waiting> waiting() {
-    return state instanceof RoundState.Waiting waiting && waiting.there() < plan.quorum()
-        ? Optional.of(
+    if (!(state instanceof RoundState.Waiting waiting)) {
+      return Optional.empty();
+    }
+    int needed =
+        Math.max(
+            plan.quorum(), waiting.there() + plan.lackingMembers(waiting.roster().connected()));
+    return Optional.of(
             new JobStatus.Waiting(
                 waiting.there(),
-                plan.quorum(),
+                needed,
                 Math.max(0, waiting.sinceMillis() + plan.startWaitMillis() - context.now())))
-        : Optional.empty();
+        .filter(any -> waiting.there() < needed);
   }
 
   @Override
@@ -278,11 +299,15 @@ final class RoundDriver extends Phase {
     }
     RoundState before = state;
     state = step.state();
-    if (before instanceof Collecting collecting && !(state instanceof Collecting)) {
+    if (before.getClass() != state.getClass()) {
       cancelTick.run();
-      recordElapsed(collecting);
-    } else if (state instanceof Collecting && !(before instanceof Collecting)) {
-      tick(state.attempt());
+      opening = Optional.empty();
+      if (before instanceof Collecting) {
+        recordElapsed(before);
+      }
+      if (state instanceof Collecting || state instanceof RoundState.Opening) {
+        tick(state);
+      }
     }
     step.effects().forEach(this::perform);
     if (step.effects().stream().anyMatch(RoundEffect.OpenAttempt.class::isInstance)) {
@@ -296,9 +321,9 @@ final class RoundDriver extends Phase {
           state instanceof RoundState.Aborted aborted
               ? new Failed(aborted.reason())
               : new Published(committed, published.orElseThrow()));
-    } else if (pausing && !ended && !(state instanceof RoundState.Aggregating)) {
+    } else if (pausing != null && !ended && !(state instanceof RoundState.Aggregating)) {
       suspend();
-      then.accept(new SetAside());
+      then.accept(new SetAside(pausing));
     }
   }
 
@@ -318,6 +343,23 @@ final class RoundDriver extends Phase {
       overdue.sites().stream()
           .filter(site -> !committing.contains(site)) // that one waits for the coordinator
           .forEach(context.progress()::stalled);
+    } else if (effect instanceof RoundEffect.Open open) {
+      open(open.contributions());
+    } else if (effect instanceof RoundEffect.SetAside) {
+      pausing =
+          "round %d is not opened after round.opening-millis (%s). `tributary job resume %s` asks again; members destroy their keys from %s on"
+              .formatted(
+                  plan.round(),
+                  opening.map(asked -> asked.obstacles(true)).orElse("nobody was asked yet"),
+                  context.job().name(),
+                  LocalDate.ofInstant(
+                      context
+                          .wallClock()
+                          .instant()
+                          .minusMillis(
+                              plan.masks().orElseThrow().openingMillis() + plan.deadlineMillis())
+                          .plus(MaskKey.LIFE),
+                      ZoneOffset.UTC));
     } else if (effect instanceof RoundEffect.Fold fold) {
       fold(fold);
     } else if (effect instanceof RoundEffect.Publish publish) {
@@ -339,19 +381,21 @@ final class RoundDriver extends Phase {
     }
   }
 
+  private List<FoldInput> inputs(List<RoundEffect.Contribution> updates) {
+    return updates.stream()
+        .map(
+            part ->
+                new FoldInput(
+                    context.uploads().source(part.site(), task(part.attempt())),
+                    part.receipt().weight(),
+                    Digest.fromHex(part.receipt().updateDigest())))
+        .toList();
+  }
+
   private void fold(RoundEffect.Fold fold) {
     context.activity().stopAll(context.now());
-    List<FoldInput> inputs =
-        fold.contributions().stream()
-            .map(
-                part ->
-                    new FoldInput(
-                        context.uploads().source(part.site(), task(part.attempt())),
-                        part.receipt().weight(),
-                        Digest.fromHex(part.receipt().updateDigest())))
-            .toList();
     pending.whenDone(
-        context.models().fold(model, inputs),
+        context.models().fold(model, inputs(fold.contributions())),
         nothing -> handle(new RoundEvent.Folded(context.now(), fold.attempt())),
         failure -> aggregationFailed(fold.attempt(), "folding failed: ", failure));
   }
@@ -413,6 +457,90 @@ final class RoundDriver extends Phase {
     return new TaskId(context.runId(), plan.round(), attempt, TaskId.Kind.TRAIN);
   }
 
+  // ---- masks ----
+
+  /** Other sites than the members would refuse these jobs. */
+  @Override
+  boolean admits(SiteName site) {
+    if (!context.spec().masksUpdates()) {
+      return true;
+    }
+    List<SiteName> named = JobMasks.named(context.spec());
+    return named.isEmpty()
+        ? context.masks().map(masks -> masks.members().row(site).isPresent()).orElse(true)
+        : !Members.hasOneSet(context.spec()) || named.contains(site);
+  }
+
+  private Recovered withOpeningTime(Recovered known) {
+    return plan.masks().isEmpty() || known.stage() != Recovered.Stage.CLOSED
+        ? known
+        : Kinds.with(
+            known,
+            "elapsed-millis",
+            JobMasks.row(ledger, context.job(), plan.round(), MaskRow.Kind.OPENING)
+                .map(row -> Long.parseLong(row.value().toStringUtf8()))
+                .orElse(0L));
+  }
+
+  private void open(List<RoundEffect.Contribution> updates) {
+    context.activity().stopAll(context.now());
+    JobMasks masks = context.masks().orElseThrow();
+    MaskedRound round = masks.after(model);
+    int attempt = state.attempt();
+    MaskedSum sum =
+        new MaskedSum(
+            round,
+            context.spec().maskFormat(),
+            context.spec().modelConfig().layout().trainableCount(),
+            inputs(updates));
+    pending.whenDone(
+        CompletableFuture.supplyAsync(
+            () -> {
+              try {
+                return sum.prepare();
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            },
+            masks.disk),
+        nonces -> {
+          if (detached || ended) {
+            return;
+          }
+          if (ledger.attempt(context.runId(), plan.round()).orElseThrow().tasks().stream()
+                  .filter(row -> row.state().equals(AttemptRows.DURABLE))
+                  .count()
+              != updates.size()) {
+            handle(
+                new RoundEvent.AggregationFailed(
+                    context.now(),
+                    attempt,
+                    "damaged updates were discarded after it had closed, and members open only one"
+                        + " set of a round. Go on with `tributary job clone --from-head`"));
+          } else if (JobMasks.row(ledger, context.job(), plan.round(), MaskRow.Kind.OPENED)
+              .isPresent()) {
+            handle(new RoundEvent.Opened(context.now()));
+          } else {
+            opening = Optional.of(new Opening(context, task(attempt), round, updates, sum, nonces));
+            opening.get().remind();
+            context.crash().reached(CrashMoment.MEMBERS_ASKED);
+          }
+        },
+        failure -> {
+          if (!ended) {
+            aggregationFailed(attempt, "opening failed: ", failure);
+          }
+        });
+  }
+
+  Optional<Opening> opening() {
+    return opening;
+  }
+
+  void openAnswered(SiteName site, OpenAnswer answer) {
+    opening.flatMap(asked -> asked.received(site, answer)).ifPresent(this::handle);
+  }
+
   // ---- updates ----
 
   private void offered(SiteName site, TaskId task, UploadOffer offer) {
@@ -428,7 +556,17 @@ final class RoundDriver extends Phase {
     UploadStore.UploadFacts facts =
         new UploadStore.UploadFacts(
             manifest, offer.getWeight(), offer.getMetricsMap(), model.digest());
-    Optional<String> violation = facts.violation(context.spec());
+    Optional<String> violation =
+        facts
+            .violation(
+                context.spec(),
+                context.masks().map(masks -> masks.members().trailerBytes()).orElse(0))
+            .or(
+                () ->
+                    context
+                        .masks()
+                        .filter(any -> !committing.contains(site))
+                        .flatMap(masks -> masks.offered(site, model, offer)));
     if (violation.isPresent()) {
       refuse(site, task, violation.get());
       return;
@@ -468,7 +606,7 @@ final class RoundDriver extends Phase {
 
   private void settled(SiteName site, TaskId task, UploadStore.Commit commit) {
     committing.remove(site);
-    if (pausing && detached) {
+    if (pausing != null && detached) {
       messages.answerAgain(site, task); // by the ledger: a receipt if there is a row
     } else if (commit instanceof UploadStore.Commit.Durable durable) {
       durable(new RoundEvent.UpdateDurable(context.now(), site, task.attempt(), durable.receipt()));
@@ -568,7 +706,7 @@ final class RoundDriver extends Phase {
   }
 
   /** Writes down, again and again, how much of the open attempt's deadline is used up. */
-  private void tick(int attempt) {
+  private void tick(RoundState of) {
     cancelTick =
         context
             .timer()
@@ -576,19 +714,32 @@ final class RoundDriver extends Phase {
                 context.now() + ELAPSED_INTERVAL_MILLIS,
                 () -> { // perhaps too late to have been cancelled
                   if (!detached
-                      && state instanceof Collecting collecting
-                      && collecting.attempt() == attempt) {
-                    recordElapsed(collecting);
-                    tick(attempt);
+                      && state.getClass() == of.getClass()
+                      && state.attempt() == of.attempt()) {
+                    recordElapsed(state);
+                    opening.ifPresent(Opening::remind);
+                    tick(of);
                   }
                 });
   }
 
-  private void recordElapsed(Collecting collecting) {
-    ledger.recordElapsed(
-        context.runId(),
-        plan.round(),
-        collecting.attempt(),
-        Math.max(0, context.now() - collecting.startedMillis()));
+  private void recordElapsed(RoundState of) {
+    if (of instanceof Collecting collecting) {
+      ledger.recordElapsed(
+          context.runId(),
+          plan.round(),
+          collecting.attempt(),
+          Math.max(0, context.now() - collecting.startedMillis()));
+    } else if (of instanceof RoundState.Opening open) {
+      long millis =
+          pausing == null ? context.now() - open.sinceMillis() : 0; // a resumed job waits anew
+      ledger.keepMask(
+          context.runId(),
+          new MaskRow(
+              plan.round(),
+              MaskRow.Kind.OPENING,
+              "",
+              ByteString.copyFromUtf8(Long.toString(millis))));
+    }
   }
 }

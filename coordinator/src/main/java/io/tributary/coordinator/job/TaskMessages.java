@@ -46,14 +46,16 @@ final class TaskMessages {
   }
 
   void offer(SiteName site, TaskId task, ModelReference model, long remainingMillis) {
-    TaskOffer offer =
+    TaskOffer.Builder offer =
         TaskOffer.newBuilder()
             .setKey(task.toProto())
             .setJobJson(context.job().jobJson())
             .setModel(model.manifest().toProto())
             .setRemainingMillis(Math.max(1, remainingMillis))
-            .setUpdatesHeld(updatesHeld(site, task))
-            .build();
+            .setUpdatesHeld(updatesHeld(site, task));
+    if (task.kind() == TaskId.Kind.TRAIN) {
+      context.masks().ifPresent(masks -> offer.setCommittee(masks.members().committee()));
+    }
     boolean unusedSent =
         context.gateway().send(site, Envelope.newBuilder().setTaskOffer(offer).build());
     context.progress().awaits(site);

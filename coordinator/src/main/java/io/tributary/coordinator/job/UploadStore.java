@@ -40,19 +40,20 @@ public interface UploadStore {
      * What the offer must keep to before a byte of the update is taken: shape, weight, declared
      * metrics.
      *
+     * @param trailerBytes what follows the values of a masked update
      * @return why it is refused, or nothing
      */
-    Optional<String> violation(JobSpec job) {
-      int valueBytes = job.update().encoding().valueBytes();
+    Optional<String> violation(JobSpec job, int trailerBytes) {
+      int valueBytes = job.masksUpdates() ? 1 : job.update().encoding().valueBytes();
       long maxWeight = job.update().maxWeight();
       List<String> declaredMetrics = job.trainingMetrics();
-      if (manifest.totalBytes() != job.updateBytes()) {
+      if (manifest.totalBytes() != job.updateBytes() + trailerBytes) {
         return Optional.of(
             "update has %s bytes but %s trainable parameters need %s"
                 .formatted(
                     manifest.totalBytes(),
                     job.modelConfig().layout().trainableCount(),
-                    job.updateBytes()));
+                    job.updateBytes() + trailerBytes));
       }
       if (manifest.chunkBytes() % valueBytes != 0) {
         return Optional.of(

@@ -168,4 +168,14 @@ public abstract class ForwardingLedger implements Ledger {
   public void close() {
     rows.close();
   }
+
+  @Override
+  public void keepMask(String runId, MaskRow row) {
+    rows.keepMask(runId, row);
+  }
+
+  @Override
+  public List<MaskRow> masks(String runId, int round, MaskRow.Kind kind) {
+    return rows.masks(runId, round, kind);
+  }
 }

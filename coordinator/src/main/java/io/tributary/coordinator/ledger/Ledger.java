@@ -158,6 +158,14 @@ public interface Ledger extends AutoCloseable {
    */
   void publish(String runId, int attempt, ModelRow model, SignedStatement entry);
 
+  // ---- masked jobs ----
+
+  /** Keeps a fact, in place of one with its round, kind and name. */
+  void keepMask(String runId, MaskRow row);
+
+  /** The facts of a round and kind, by name. */
+  List<MaskRow> masks(String runId, int round, MaskRow.Kind kind);
+
   // ---- records and log ----
 
   /**

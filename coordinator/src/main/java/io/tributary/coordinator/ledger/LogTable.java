@@ -1,5 +1,6 @@
 package io.tributary.coordinator.ledger;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.StatementBodies;
@@ -10,7 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tables {@code models}, {@code transparency_log} and {@code records}: what rounds leave behind.
+ * Tables {@code models}, {@code masks}, {@code transparency_log} and {@code records}: what rounds
+ * leave behind.
  */
 final class LogTable {
   private static final String MODELS =
@@ -132,5 +134,31 @@ final class LogTable {
         model.digest(),
         model.optimizerState().orElse(null));
     return model;
+  }
+
+  void keepMask(long job, MaskRow row) {
+    statements.insert(
+        "INSERT OR REPLACE INTO masks (run, round, kind, name, value, checksum) VALUES (?, ?, ?, ?,"
+            + " ?, ?)",
+        job,
+        row.round(),
+        row.kind().name(),
+        row.name(),
+        row.value().toByteArray());
+  }
+
+  List<MaskRow> masks(long job, int round, MaskRow.Kind kind) {
+    return statements.all(
+        "SELECT name, value, checksum FROM masks WHERE run = ? AND round = ? AND kind = ? ORDER BY"
+            + " name",
+        row -> {
+          String name = row.text();
+          byte[] value = row.bytes();
+          row.requireChecksum("the masks of round " + round, job, round, kind.name(), name, value);
+          return new MaskRow(round, kind, name, ByteString.copyFrom(value));
+        },
+        job,
+        round,
+        kind.name());
   }
 }

@@ -242,6 +242,20 @@ public final class MemoryLedger implements Ledger {
   }
 
   @Override
+  public synchronized void keepMask(String runId, MaskRow row) {
+    OrderRules.live(job(runId), runId);
+    jobs.get(runId).masks.put(row.round() + " " + row.kind() + " " + row.name(), row);
+  }
+
+  @Override
+  public synchronized List<MaskRow> masks(String runId, int round, MaskRow.Kind kind) {
+    return Optional.ofNullable(jobs.get(runId)).stream()
+        .flatMap(job -> job.masks.values().stream())
+        .filter(row -> row.round() == round && row.kind() == kind)
+        .toList();
+  }
+
+  @Override
   public synchronized List<String> records(String runId) {
     return Optional.ofNullable(jobs.get(runId)).map(MemoryJob::records).orElse(List.of());
   }
@@ -267,6 +281,7 @@ public final class MemoryLedger implements Ledger {
     final List<ModelRow> models = new ArrayList<>();
     final List<SignedStatement> log = new ArrayList<>();
     private JobRow row;
+    private final Map<String, MaskRow> masks = new TreeMap<>();
     private final Map<Integer, TreeMap<Integer, AttemptRow>> attempts = new HashMap<>();
     private final Map<Integer, List<UploadRow>> uploads = new HashMap<>();
     private final TreeMap<Integer, TreeMap<Integer, String>> records = new TreeMap<>();

@@ -202,6 +202,11 @@ public final class SqliteLedger implements Ledger {
       int open = models(id).size(); // the round after the newest model
       for (int round = all ? 0 : Math.max(0, open - 1); round <= open; round++) {
         Object unused = List.of(attempt(id, round), uploads(id, round), log(id, round, 1));
+        if (job.spec().masksUpdates()) {
+          for (MaskRow.Kind kind : MaskRow.Kind.values()) {
+            Object unusedMasks = masks(id, round, kind);
+          }
+        }
       }
       List<String> unusedRecords = records(id);
     }
@@ -507,6 +512,16 @@ public final class SqliteLedger implements Ledger {
           log.addRecord(found.orElseThrow().number(), round, attempt, json);
           return null;
         });
+  }
+
+  @Override
+  public void keepMask(String runId, MaskRow row) {
+    writeTo(runId, job -> log.keepMask(job, row));
+  }
+
+  @Override
+  public List<MaskRow> masks(String runId, int round, MaskRow.Kind kind) {
+    return readFrom(runId, job -> log.masks(job, round, kind)).orElse(List.of());
   }
 
   @Override

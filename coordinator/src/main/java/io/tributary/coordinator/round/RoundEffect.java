@@ -109,6 +109,15 @@ public sealed interface RoundEffect {
    */
   record Fold(int attempt, List<Contribution> contributions) implements RoundEffect {}
 
+  /**
+   * Ask the members to open this set, then send {@link RoundEvent.Opened} or {@link
+   * RoundEvent.AggregationFailed}.
+   */
+  record Open(List<Contribution> contributions) implements RoundEffect {}
+
+  /** The members have not answered in time: pause the job. */
+  record SetAside() implements RoundEffect {}
+
   /** One update of a fold; its attempt may be an earlier one. */
   record Contribution(SiteName site, int attempt, UpdateReceipt receipt) {}
 

@@ -76,13 +76,16 @@ public sealed interface RoundEvent {
   /** A timer that the machine asked for has fired, or the owner is just being careful. */
   record TimePassed(long nowMillis) implements RoundEvent, EvaluationEvent {}
 
+  /** The sum of a masked round's keys is durable. */
+  record Opened(long nowMillis) implements RoundEvent {}
+
   /** The updates of this attempt were folded into a new model. */
   record Folded(long nowMillis, int attempt) implements RoundEvent {}
 
   /** The new model is durable and is the head; its digest is the SHA-256 in hex. */
   record Published(long nowMillis, int attempt, String modelDigest) implements RoundEvent {}
 
-  /** Folding or publishing failed; the old head still stands. */
+  /** Opening, folding or publishing failed; the old head still stands. */
   record AggregationFailed(long nowMillis, int attempt, String reason) implements RoundEvent {}
 
   /** The job ends, whatever the round is doing; only an aggregation under way is finished first. */

@@ -41,6 +41,10 @@ import java.util.stream.Collectors;
  *     │                                         no site is waited for; or the deadline passed with
  *     │                                         quorum
  *     └───────any────────────────► Aborted      deadline without quorum, or no site works any more
+ * Collecting ─closes, if masked──► Opening
+ * Opening ────Opened─────────────► Aggregating    which now aborts only for the last time
+ *     ├───────AggregationFailed──► Aborted(last)  its set cannot change any more
+ *     └───────TimePassed─────────► Opening        set aside
  * Aggregating ─Published─────────► Committed
  *     └───────AggregationFailed──► Aborted;  TimePassed beyond its limit ► Aborted(last)
  * Aborted ────TimePassed─────────► Collecting | Waiting | Aggregating  (next attempt, after a pause)
@@ -145,6 +149,11 @@ public final class RoundMachine {
       long now, SortedSet<SiteName> connected, Recovered known, List<RoundEffect> effects) {
     Roster roster = known.roster(connected, plan);
     List<Contribution> contributions = contributions(known.tasks());
+    if (plan.masks().isPresent()) {
+      effects.add(new RoundEffect.Open(contributions));
+      return new RoundState.Opening(
+          roster, now - known.elapsedMillis(), known.reason(), known.tasks());
+    }
     if (contributions.size() < plan.quorum()) { // its operator took damaged updates out
       String reason = "only " + contributions.size() + " updates are left of those that closed it";
       boolean last = known.attempt() >= plan.maxAttempts();
@@ -180,6 +189,9 @@ public final class RoundMachine {
           : state;
     }
     Roster roster = state.roster().after(event);
+    if (state instanceof RoundState.Opening opening) {
+      return open(opening, roster, event, effects);
+    }
     if (state instanceof Waiting waiting) {
       return start(roster, waiting.sinceMillis(), now, effects);
     }
@@ -195,7 +207,9 @@ public final class RoundMachine {
     int retained = roster.retained().size();
     int wanted = retained >= plan.cohort() ? 0 : plan.target() - retained;
     boolean gathered = now - sinceMillis >= plan.gatherMillis();
-    if (eligible >= wanted || (gathered && retained + eligible >= plan.quorum())) {
+    int lackingMembers = plan.lackingMembers(roster.connected());
+    if (lackingMembers == 0
+        && (eligible >= wanted || (gathered && retained + eligible >= plan.quorum()))) {
       SortedSet<SiteName> selected = select(roster, roster.eligible(), wanted);
       Map<SiteName, SiteTask> offered = new HashMap<>();
       selected.forEach(site -> offered.put(site, roster.offer(site)));
@@ -206,8 +220,16 @@ public final class RoundMachine {
     }
     if (now - sinceMillis >= plan.startWaitMillis()) {
       String reason =
-          "only %s of at least %s sites could take part within %s ms"
-              .formatted(retained + eligible, plan.quorum(), plan.startWaitMillis());
+          lackingMembers > 0
+              ? "%s members with their keys are needed, but within %s ms only these were there: %s"
+                  .formatted(
+                      plan.masks().orElseThrow().threshold(),
+                      plan.startWaitMillis(),
+                      plan.masks().orElseThrow().members().stream()
+                          .filter(roster.connected()::contains)
+                          .toList())
+              : "only %s of at least %s sites could take part within %s ms"
+                  .formatted(retained + eligible, plan.quorum(), plan.startWaitMillis());
       // No site is at work, and there is nothing to record: the attempt was not opened.
       return new Aborted(roster, reason, true, now, roster.retained());
     }
@@ -350,6 +372,22 @@ public final class RoundMachine {
     return close(next, now, closing + " with " + durable + " updates", tasks, effects);
   }
 
+  private RoundState open(
+      RoundState.Opening state, Roster roster, RoundEvent event, List<RoundEffect> effects) {
+    long now = event.nowMillis();
+    if (event instanceof RoundEvent.Opened) {
+      effects.add(new RoundEffect.Fold(state.attempt(), contributions(state.tasks())));
+      return new Aggregating(roster, now, state.closing(), false, true, state.tasks());
+    }
+    if (event instanceof RoundEvent.AggregationFailed failed) {
+      return abort(roster, now, failed.reason(), true, state.tasks(), effects);
+    }
+    if (event instanceof RoundEvent.TimePassed && now >= wakeAt(state).orElseThrow()) {
+      effects.add(new RoundEffect.SetAside());
+    }
+    return new RoundState.Opening(roster, state.sinceMillis(), state.closing(), state.tasks());
+  }
+
   private RoundState aggregate(Aggregating state, RoundEvent event, List<RoundEffect> effects) {
     Roster roster = state.roster().after(event);
     if (event instanceof RoundEvent.Folded folded
@@ -382,11 +420,17 @@ public final class RoundMachine {
     if (state instanceof Waiting waiting) {
       return OptionalLong.of(
           waiting.sinceMillis()
-              + (waiting.there() >= plan.quorum() ? plan.gatherMillis() : plan.startWaitMillis()));
+              + (waiting.there() >= plan.quorum()
+                      && plan.lackingMembers(waiting.roster().connected()) == 0
+                  ? plan.gatherMillis()
+                  : plan.startWaitMillis()));
     }
     if (state instanceof Collecting collecting) {
       long deadline = collecting.startedMillis() + plan.deadlineMillis();
       return OptionalLong.of(collecting.tasks().nextLookMillis(deadline, plan.rejoinGraceMillis()));
+    }
+    if (state instanceof RoundState.Opening opening) {
+      return OptionalLong.of(opening.sinceMillis() + plan.masks().orElseThrow().openingMillis());
     }
     if (state instanceof Aggregating aggregating) {
       return OptionalLong.of(aggregating.sinceMillis() + plan.aggregationLimitMillis());
@@ -408,11 +452,15 @@ public final class RoundMachine {
     return roster.distrusting(awaited);
   }
 
-  private static Aggregating close(
+  private RoundState close(
       Roster roster, long now, String closing, SiteTasks tasks, List<RoundEffect> effects) {
     SiteTasks ended = tasks.mapped((site, task) -> task.closed(closing));
     effects.add(new RoundEffect.CloseAttempt(roster.attempt(), closing, roster.known(ended)));
     tasks.forEach((site, task) -> release(site, task, Outcome.LATE, closing, effects));
+    if (plan.masks().isPresent()) {
+      effects.add(new RoundEffect.Open(contributions(ended)));
+      return new RoundState.Opening(roster, now, closing, ended);
+    }
     effects.add(new RoundEffect.Fold(roster.attempt(), contributions(ended)));
     return new Aggregating(roster, now, closing, false, false, ended);
   }
@@ -468,7 +516,7 @@ public final class RoundMachine {
 
   private static Aborted stop(
       RoundState state, RoundEvent.Stopped stopped, List<RoundEffect> effects) {
-    return state instanceof Collecting
+    return state instanceof Collecting || state instanceof RoundState.Opening
         ? abort(state.roster(), stopped.nowMillis(), stopped.reason(), true, state.tasks(), effects)
         : new Aborted(state.roster(), stopped.reason(), true, stopped.nowMillis(), state.tasks());
   }

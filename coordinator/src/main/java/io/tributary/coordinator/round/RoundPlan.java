@@ -2,7 +2,9 @@ package io.tributary.coordinator.round;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.tls.SiteName;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 
 /**
  * The rules of one round, fixed when it starts.
@@ -21,6 +23,7 @@ import java.util.Set;
  * @param maxAttempts attempts before the round fails, at least 1
  * @param unresponsive sites that stalled or were overdue lately: selected last, and not waited for
  *     when the quorum is there without them
+ * @param masks of a masked round
  */
 public record RoundPlan(
     int round,
@@ -35,7 +38,25 @@ public record RoundPlan(
     long retryPauseMillis,
     long aggregationLimitMillis,
     int maxAttempts,
-    Set<SiteName> unresponsive) {
+    Set<SiteName> unresponsive,
+    Optional<Masks> masks) {
+  /**
+   * A round starts with {@code threshold} of the members that have their keys, and waits so long
+   * for their answers.
+   */
+  public record Masks(SortedSet<SiteName> members, int threshold, long openingMillis) {}
+
+  /** How many more members must connect before the round may start. */
+  public int lackingMembers(Set<SiteName> connected) {
+    return masks
+        .map(
+            rule ->
+                Math.max(
+                    0,
+                    rule.threshold()
+                        - (int) rule.members().stream().filter(connected::contains).count()))
+        .orElse(0);
+  }
 
   /** Checks each rule and how they fit together. */
   public RoundPlan {

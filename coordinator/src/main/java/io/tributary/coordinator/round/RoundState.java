@@ -128,12 +128,22 @@ public sealed interface RoundState extends PhaseState {
   record Collecting(Roster roster, long startedMillis, SiteTasks tasks) implements RoundState {}
 
   /**
+   * A masked round is closed; the members are asked for the sum of its keys.
+   *
+   * @param sinceMillis when it closed
+   * @param closing why it closed, for people
+   * @param tasks as they ended
+   */
+  record Opening(Roster roster, long sinceMillis, String closing, SiteTasks tasks)
+      implements RoundState {}
+
+  /**
    * The round is closed; its updates are being folded or published.
    *
    * @param sinceMillis when it closed
    * @param closing why it closed, for people
    * @param folded whether folding is done and publishing goes on
-   * @param stopping whether the job ends with this attempt, however it ends
+   * @param stopping whether no attempt may follow this one: the job ends, or the set was opened
    * @param tasks as they ended
    */
   record Aggregating(

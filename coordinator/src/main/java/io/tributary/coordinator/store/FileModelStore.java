@@ -8,6 +8,7 @@ import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.receipts.LogEntry;
@@ -21,6 +22,7 @@ import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.ModelReference;
 import io.tributary.coordinator.job.ModelStore;
 import io.tributary.coordinator.job.ModelStore.Draft;
@@ -224,7 +226,14 @@ public final class FileModelStore implements ModelStore {
   public CompletableFuture<Void> fold(ModelReference base, List<FoldInput> updates) {
     return lane.perform(
         () -> {
-          counts = fold.fold(base.weights(), updates, models.unsealedFile(NEXT), step(base));
+          if (spec.masksUpdates()) {
+            MaskedSum sum =
+                JobMasks.sum(ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
+            fold.apply(base.weights(), sum, models.unsealedFile(NEXT), step(base));
+            counts = sum.counts();
+          } else {
+            counts = fold.fold(base.weights(), updates, models.unsealedFile(NEXT), step(base));
+          }
           crash.reached(CrashMoment.UPDATES_FOLDED);
         });
   }
@@ -336,7 +345,8 @@ public final class FileModelStore implements ModelStore {
             dropped(draft),
             result,
             optimizerState,
-            clock.instant()));
+            clock.instant(),
+            JobMasks.opened(ledger, job, draft.round())));
   }
 
   private List<LogEntry.Folded> folded(Draft draft, FoldCounts counts) {

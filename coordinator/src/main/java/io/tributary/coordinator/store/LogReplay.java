@@ -9,6 +9,7 @@ import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
@@ -19,6 +20,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.UploadRow;
@@ -180,6 +182,14 @@ public final class LogReplay {
       if (entry.sequence() == 0) {
         ImportedModels.besideJob(directory.modelDirectory())
             .writeFirst(job.spec(), scratch.unsealedFile(NEXT));
+      } else if (job.spec().masksUpdates()) {
+        if (!entry.opened().equals(JobMasks.opened(ledger, job, entry.sequence()))) {
+          throw new NotReplayable("the ledger's committee or opened key is not the log's");
+        }
+        MaskedSum sum =
+            JobMasks.sum(ledger, job, entry.sequence(), entry.baseDigest(), inputs(entry));
+        fold.apply(base(entry), sum, scratch.unsealedFile(NEXT), step(entry));
+        counted = countedOtherwise(entry, sum.counts());
       } else {
         List<FoldInput> inputs = inputs(entry);
         FoldCounts counts = fold.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry));

@@ -13,6 +13,7 @@ import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.ChunkInspector;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ChunkSpool;
 import io.tributary.common.wire.Digest;
@@ -699,13 +700,18 @@ public final class SpoolUploadStore implements UploadStore {
     private ChunkSpool openSpool(Manifest offered) throws IOException {
       Path file = file(task.round(), task.attempt(), site);
       UpdateRules rules = job.spec().update();
-      checked = new ValueCheck(layout, rules.maxAbs(), rules.encoding());
+      checked =
+          new ValueCheck(
+              layout,
+              rules.maxAbs(),
+              rules.encoding()); // Masked values are noise; their sum is checked when it is opened.
+      ChunkInspector inspector = job.spec().masksUpdates() ? ChunkInspector.NONE : checked;
       prepare(task.round(), task.attempt());
       try {
-        return ChunkSpool.open(file, offered, checked);
+        return ChunkSpool.open(file, offered, inspector);
       } catch (NoSuchFileException e) { // the last other update was erased, its directory with it
         prepare(task.round(), task.attempt());
-        return ChunkSpool.open(file, offered, checked);
+        return ChunkSpool.open(file, offered, inspector);
       }
     }
 

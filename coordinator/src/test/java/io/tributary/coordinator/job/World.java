@@ -212,7 +212,8 @@ final class World implements SiteGateway, Timer {
                 this::modelDisk),
             mortal,
             record -> {},
-            this::reached);
+            this::reached,
+            Optional.empty());
     queue.add(runner::start);
   }
 

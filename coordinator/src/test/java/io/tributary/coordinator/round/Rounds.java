@@ -4,6 +4,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -33,7 +34,8 @@ final class Rounds {
         RETRY_PAUSE_MILLIS,
         AGGREGATION_LIMIT_MILLIS,
         maxAttempts,
-        Set.of());
+        Set.of(),
+        Optional.empty());
   }
 
   /** The same plan with sites whose tasks stalled lately. */
@@ -51,7 +53,8 @@ final class Rounds {
         plan.retryPauseMillis(),
         plan.aggregationLimitMillis(),
         plan.maxAttempts(),
-        unresponsive);
+        unresponsive,
+        Optional.empty());
   }
 
   static SiteName site(int index) {

@@ -7,6 +7,7 @@ import io.tributary.coordinator.ledger.CommitResult;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.MaskRow;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
@@ -206,6 +207,16 @@ public final class LifeLedger implements Ledger {
   @Override
   public void addRecord(String runId, int round, int attempt, String json) {
     change("addRecord", () -> rows.addRecord(runId, round, attempt, json));
+  }
+
+  @Override
+  public void keepMask(String runId, MaskRow row) {
+    change("keepMask", () -> rows.keepMask(runId, row));
+  }
+
+  @Override
+  public List<MaskRow> masks(String runId, int round, MaskRow.Kind kind) {
+    return read(() -> rows.masks(runId, round, kind));
   }
 
   @Override

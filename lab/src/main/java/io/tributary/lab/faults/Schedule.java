@@ -171,6 +171,7 @@ public record Schedule(
               120_000L,
               random.nextInt(4) == 0 ? 2 : 8,
               new SplittableRandom(seed ^ STALL_STREAM).nextInt(3) == 0 ? STALL_MILLIS : null,
+              null,
               null);
       int rounds = 1 + least(MAX_ROUNDS, 3);
       JobSpec job = job(1 + random.nextInt(4), rounds, rules).withServer(server());

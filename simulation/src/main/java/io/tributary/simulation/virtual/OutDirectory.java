@@ -79,6 +79,9 @@ final class OutDirectory {
         identity.put("--weight", options.attack().weight());
       }
     }
+    if (options.masks()) {
+      identity.put("--masks", true);
+    }
     identity.set("job", mapper.readTree(options.job().toJson()));
     identity.put(TEXTS, options.data().digest());
     return identity;

@@ -4,11 +4,15 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
+import io.tributary.client.ClientPorts;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
+import io.tributary.common.masks.Members;
+import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.store.CrashPoint;
@@ -30,6 +34,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -98,6 +103,16 @@ public final class Simulation {
     SortedMap<SiteName, SimulatedData.Site> sites =
         options.data().deal(job, options.partition(), options.sites(), options.threadsPerWorker());
     SortedMap<SiteName, LocalPlan> plans = VirtualFleet.plans(job, options.data().unit(), sites);
+    if (job.masksUpdates() && (options.masks() || Members.hasOneSet(job))) {
+      List<String> names = sites.keySet().stream().map(SiteName::value).toList();
+      if (job.privacy().members() == null
+          ? names.size() > PrivacyRules.MOST_MEMBERS
+          : !names.containsAll(job.privacy().members())) {
+        throw UserErrorException.usage(
+            "privacy.members must name 3 to 10 of the simulated sites, such as "
+                + names.subList(0, PrivacyRules.FEWEST_MEMBERS));
+      }
+    }
     OutDirectory out = OutDirectory.open(options);
     try (CoordinatorHome home = CoordinatorHome.open(out.coordinatorHome());
         Ledger ledger = SqliteLedger.open(home.ledger(), home.path())) {
@@ -157,7 +172,10 @@ public final class Simulation {
                   Clock.systemUTC(),
                   new Ed25519ReceiptSigner(receipts),
                   CrashPoint.NONE,
-                  new SecureRandom()));
+                  new SecureRandom(),
+                  options.masks()
+                      ? Optional.of(new SiteCertificates(receipts.root()))
+                      : Optional.empty()));
       fleet[0] =
           new VirtualFleet(
               options,
@@ -167,7 +185,8 @@ public final class Simulation {
               workers,
               audience,
               new CertifiedVerifier(receipts.root()),
-              core::listener);
+              core::listener,
+              site -> options.masks() ? Optional.of(masks(out, site)) : Optional.empty());
       return play(core, time, fleet[0], workers);
     }
   }
@@ -196,6 +215,18 @@ public final class Simulation {
     } catch (CompletionException e) {
       throw failure(e.getCause());
     }
+  }
+
+  /** Certificate and keys are on disk, so that a simulation that was killed goes on. */
+  private static ClientPorts.Masks masks(OutDirectory out, SiteName site) {
+    CertificateAuthority authority =
+        new CertificateAuthority(out.certificates(), Clock.systemUTC(), Validity.DEFAULT);
+    Path directory = authority.siteDirectory(site);
+    if (!Files.exists(directory.resolve(CertificateFiles.ROOT))) {
+      var unusedFiles = authority.issueSite(site, true);
+    }
+    TlsMaterial material = TlsMaterial.loadSite(directory, Clock.systemUTC());
+    return ClientPorts.Masks.of(directory.resolve("masks"), () -> material);
   }
 
   private static RuntimeException failure(Throwable cause) {

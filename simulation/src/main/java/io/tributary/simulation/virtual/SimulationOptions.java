@@ -22,6 +22,7 @@ import java.util.List;
  *     training.threads} of a deployed site
  * @param out the directory that holds everything; goes on from what is there
  * @param attack who lies, and how
+ * @param masks whether a masked job's masks are put in; the model is the same without them
  */
 public record SimulationOptions(
     JobSpec job,
@@ -33,7 +34,34 @@ public record SimulationOptions(
     int workers,
     int threadsPerWorker,
     Path out,
-    Attack attack) {
+    Attack attack,
+    boolean masks) {
+  /** Masks are left out. */
+  public SimulationOptions(
+      JobSpec job,
+      SimulatedData data,
+      String dataName,
+      int sites,
+      Partition partition,
+      double dropout,
+      int workers,
+      int threadsPerWorker,
+      Path out,
+      Attack attack) {
+    this(
+        job,
+        data,
+        dataName,
+        sites,
+        partition,
+        dropout,
+        workers,
+        threadsPerWorker,
+        out,
+        attack,
+        false);
+  }
+
   /** Most workers. */
   public static final int MAX_WORKERS = 256;
 
@@ -76,6 +104,9 @@ public record SimulationOptions(
           "--attackers cannot be simulated in a job with privacy.protect: record: leave one of them"
               + " out");
     }
+    if (masks && !job.masksUpdates()) {
+      throw usage("--masks needs a job with privacy.masked: true");
+    }
     if (attack.sites() > sites) {
       throw new UserErrorException(
           Kind.USAGE,
@@ -98,6 +129,23 @@ public record SimulationOptions(
         workers,
         threadsPerWorker,
         otherOut,
-        otherAttack);
+        otherAttack,
+        masks);
+  }
+
+  /** The same with the masks put in, or left out. */
+  public SimulationOptions withMasks(boolean putIn) {
+    return new SimulationOptions(
+        job,
+        data,
+        dataName,
+        sites,
+        partition,
+        dropout,
+        workers,
+        threadsPerWorker,
+        out,
+        attack,
+        putIn);
   }
 }

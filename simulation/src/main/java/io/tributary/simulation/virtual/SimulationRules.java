@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import java.util.Locale;
 
@@ -49,7 +50,12 @@ public final class SimulationRules {
       throw usage("--quorum is " + quorum + " but must be 1 to the cohort, which is " + wanted);
     }
     int asked = Math.min(rules.withCohort(wanted, 1).selectedSites(), sites);
-    int least = quorum != null ? quorum : standardQuorum(rules, wanted, asked, dropout);
+    int least =
+        quorum != null
+            ? quorum
+            : Math.max(
+                job.masksUpdates() ? Math.min(wanted, PrivacyRules.FEWEST_MEMBERS) : 1,
+                standardQuorum(rules, wanted, asked, dropout));
     JobSpec fitted;
     try {
       fitted =

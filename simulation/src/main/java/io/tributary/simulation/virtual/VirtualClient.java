@@ -145,7 +145,8 @@ final class VirtualClient implements LocalTrainer {
                   this,
                   fleet.clock,
                   fleet.verifier,
-                  CrashPoint.NONE));
+                  CrashPoint.NONE,
+                  fleet.masks.apply(name)));
     }
 
     private void run(Runnable action) {

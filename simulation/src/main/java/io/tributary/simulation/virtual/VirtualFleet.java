@@ -1,5 +1,6 @@
 package io.tributary.simulation.virtual;
 
+import io.tributary.client.ClientPorts;
 import io.tributary.client.SharedMemory;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.train.LocalPlan;
@@ -15,6 +16,7 @@ import io.tributary.common.wire.WireListener;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -30,6 +32,7 @@ final class VirtualFleet {
   final SharedMemory memory = new SharedMemory();
   final DropoutModel fate;
   final Attack attack;
+  final Function<SiteName, Optional<ClientPorts.Masks>> masks;
   final List<VirtualClient> away = new ArrayList<>();
   private final JobSpec job;
   private final long updateBytes;
@@ -49,10 +52,13 @@ final class VirtualFleet {
       WorkerPool workers,
       SimulationListener audience,
       StatementVerifier verifier,
-      Function<SiteName, WireListener> coordinator) {
+      Function<SiteName, WireListener> coordinator,
+      Function<SiteName, Optional<ClientPorts.Masks>> masks) {
+    this.masks = masks;
     this.job = options.job();
     this.time = time;
-    this.clock = time.clock();
+    // Key statements are dated, and certificates know no virtual time.
+    this.clock = options.masks() ? Clock.systemUTC() : time.clock();
     this.workers = workers;
     this.audience = audience;
     this.verifier = verifier;
