@@ -123,6 +123,16 @@ class SimulateIT {
     givesTheDeployedRunsModel(2);
   }
 
+  @Test
+  @Tag("slow")
+  void soDoesAMaskedJobWithItsMasksAndWithout() throws Exception {
+    Files.writeString(job, JOB + "privacy: {masked: true}");
+    givesTheDeployedRunsModel(1);
+    assertThat(
+            simulated("--sites", 8, "--cohort", 6, "--dropout", 0.2, "--masks").path("modelDigest"))
+        .isEqualTo(simulated("--sites", 8, "--cohort", 6, "--dropout", 0.2).path("modelDigest"));
+  }
+
   private void givesTheDeployedRunsModel(int threads) throws Exception {
     Map<String, byte[]> texts = texts("north", "south", "west");
     JsonNode simulated =

@@ -28,6 +28,7 @@ import java.util.random.RandomGenerator;
  */
 final class MaskFile {
   private static final byte[] MAGIC = "tributary masks v1\n".getBytes(StandardCharsets.US_ASCII);
+  private static final int SECTOR_BYTES = 512;
   private static final int HEAD_BYTES = MAGIC.length + MaskKey.BYTES;
   private static final int CHECKED_BYTES = Integer.BYTES + 3 * Digest.BYTES;
   private static final int ENTRY_BYTES = CHECKED_BYTES + Integer.BYTES;
@@ -88,8 +89,7 @@ final class MaskFile {
                 .filter(entry -> entry.bytes().equals(bytes));
         if (last.isPresent()) {
           write(file, bytes, end - ENTRY_BYTES); // a failed force may have left its page clean
-        } else if (end == file.size()
-            && (bytes.getInt(0) == 0 || bytes.get(ENTRY_BYTES - 1) == 0)) {
+        } else if (end == file.size() && hasLostSector(bytes, end - ENTRY_BYTES)) {
           end -= ENTRY_BYTES; // a power cut kept its length and lost one of its sectors
         } else {
           throw damaged();
@@ -101,6 +101,17 @@ final class MaskFile {
       this.key = new MaskKey(read(file, MAGIC.length, MaskKey.BYTES).array());
     }
     Files.setLastModifiedTime(path, heard);
+  }
+
+  /**
+   * Whether all of an entry's bytes in one sector are zeros. Leading zeros of its round do not
+   * count.
+   */
+  private static boolean hasLostSector(ByteBuffer entry, long at) {
+    int first = (int) Math.min(ENTRY_BYTES, SECTOR_BYTES - at % SECTOR_BYTES);
+    int rest = ENTRY_BYTES - first;
+    return (first >= Integer.BYTES && entry.slice(0, first).equals(ByteBuffer.allocate(first)))
+        || (rest > 0 && entry.slice(first, rest).equals(ByteBuffer.allocate(rest)));
   }
 
   private IOException damaged() {

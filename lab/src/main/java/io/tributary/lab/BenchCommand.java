@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
       BenchTrainCommand.class,
       BenchTableCommand.class,
       BenchPrivateCommand.class,
+      BenchMasksCommand.class,
       BenchTrainerCommand.class,
       BenchSteadyCommand.class,
       BenchAttentionCommand.class,

@@ -17,7 +17,7 @@ import io.tributary.common.job.RoundRules;
  * 1}. Of very large models T would make activations that no site could hold; then T is small and P
  * is met but for d values.
  */
-final class SwarmJob {
+public final class SwarmJob {
   private static final String NAME = "swarm";
   private static final int VOCABULARY = 256;
   private static final int SMALL_CONTEXT = 8;
@@ -57,7 +57,7 @@ final class SwarmJob {
         options.server());
   }
 
-  private static ModelSpec model(long parameters) {
+  public static ModelSpec model(long parameters) {
     long width = LEAST_WIDTH;
     while (2 * width <= MOST_WIDTH && fixed(2 * width) + 16 * width * width < parameters / 2) {
       width *= 2;
