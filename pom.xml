@@ -769,6 +769,13 @@
       </properties>
     </profile>
     <profile>
+      <!-- simulate on a cluster: docs/simulation.md. It fetches 250 MB of Spark. -->
+      <id>spark</id>
+      <modules>
+        <module>simulation/spark</module>
+      </modules>
+    </profile>
+    <profile>
       <id>cuda</id>
       <properties>
         <nd4j.backend>nd4j-cuda-11.6</nd4j.backend>

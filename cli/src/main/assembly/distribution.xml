@@ -52,6 +52,7 @@
       <outputDirectory>examples</outputDirectory>
       <includes>
         <include>iris/*</include>
+        <include>slurm/*</include>
         <include>hearts/*</include>
         <include>patients/*</include>
         <include>messages/*</include>

@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationDisplay;
 import io.tributary.cli.simulate.SimulationRequest;
@@ -17,10 +18,12 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.simulation.virtual.Cluster;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
@@ -30,12 +33,20 @@ import io.tributary.training.network.NetworkKind;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -65,8 +76,26 @@ import picocli.CommandLine.Option;
       "      --sites 12 --output json"
     })
 final class SimulateCommand extends Verb {
-  @Option(names = "--job", required = true, description = "The job's YAML file.")
+  private static final String RESULT = "result.json";
+
+  @Option(names = "--job", description = "The job's YAML file.")
   private Path job;
+
+  @Option(
+      names = "--next-of",
+      paramLabel = "FOLDER",
+      description =
+          "Instead of --job and --out: take the folder's next *.yaml that nobody has taken, until"
+              + " none is left. Results go to FOLDER/NAME.out.")
+  private Path study;
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "ADDRESS",
+      description =
+          "Train and add on Apache Spark: local[N], spark://HOST:PORT, yarn or k8s://URL. The model"
+              + " is the same.")
+  private String address;
 
   @Option(
       names = "--sites",
@@ -168,12 +197,100 @@ final class SimulateCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
+    Usage.require((job == null) != (study == null), "state either --job FILE or --next-of FOLDER");
+    if (study != null) {
+      Usage.require(
+          out == null && cluster().isEmpty(),
+          "--next-of works without --out and without a cluster");
+      Usage.require(Files.isDirectory(study), "--next-of " + study + " is no folder");
+      return study();
+    }
     if (out != null) {
       return simulate(out);
     }
     try (ScratchDirectory scratch = ScratchDirectory.create("simulate")) {
       return simulate(scratch.path().resolve("simulation"));
     }
+  }
+
+  /** The launcher hands a command with --cluster to Spark, which starts it beside the provider. */
+  private Optional<Cluster> cluster() {
+    Optional<Cluster> cluster =
+        ServiceLoader.load(Cluster.class, Cluster.class.getClassLoader()).findFirst();
+    Usage.require(
+        address == null || cluster.map(Cluster::address).equals(Optional.of(address)),
+        cluster.isEmpty()
+            ? "--cluster needs Spark: start it by bin/tributary or spark-submit, as"
+                  + " docs/simulation.md says"
+            : "spark-submit --master says where the cluster is: leave out --cluster");
+    Usage.require(
+        cluster.isEmpty() || workers == null,
+        "a cluster's cores are its workers: leave out --workers");
+    return cluster;
+  }
+
+  /**
+   * A job is taken while its lock is held, so that of a killed process is free again, and goes on
+   * from its ledger.
+   */
+  private int study() throws IOException {
+    Integer statedSites = sites;
+    String statedPartition = partition;
+    Set<Path> tried = new HashSet<>();
+    int exitCode = 0;
+    int busy;
+    int before;
+    do {
+      busy = 0;
+      before = tried.size();
+      List<Path> files;
+      try (Stream<Path> all = Files.list(study)) {
+        files = all.filter(file -> file.toString().endsWith(".yaml")).sorted().toList();
+      }
+      Usage.require(!files.isEmpty(), "--next-of " + study + " has no job file *.yaml");
+      for (Path file : files) {
+        String name = file.getFileName().toString().replaceFirst("\\.yaml$", "");
+        job = file;
+        out = study.resolve(name + ".out");
+        sites = statedSites;
+        partition = statedPartition;
+        if (tried.contains(file) || Files.exists(out.resolve(RESULT))) {
+          continue;
+        }
+        try (FileChannel lock =
+            FileChannel.open(
+                study.resolve("." + name + ".lock"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE)) {
+          if (lock.tryLock() == null) {
+            busy++;
+          } else if (!Files.exists(out.resolve(RESULT))) {
+            tried.add(file);
+            out().println("Takes " + file);
+            exitCode = Math.max(exitCode, simulate(out));
+          }
+        } catch (UserErrorException | IOException e) {
+          tried.add(file);
+          err()
+              .println(
+                  "tributary: "
+                      + file
+                      + " is left undone: "
+                      + OneLine.ofEach(
+                          e instanceof IOException
+                              ? e
+                                  + "; the folder must be writable, and its file system must have"
+                                  + " locks"
+                              : e.getMessage()));
+          exitCode = UserErrorException.Kind.FAILED.exitCode();
+        }
+      }
+    } while (tried.size() > before);
+    err()
+        .printf(
+            "No job of %s is left to take: this process took %d, and others are at work on %d.%n",
+            study, tried.size(), busy);
+    return exitCode;
   }
 
   /** Reads the table of a job that has one, and takes its natural sites; null for texts. */
@@ -236,8 +353,10 @@ final class SimulateCommand extends Verb {
         new SimulationDisplay(
             out(), options.job().rounds() * share, options.data().unit(), stated.objective());
     LiveLine.show(display);
-    SimulationResult result = Simulation.run(options.withMasks(masks), display);
-    LiveLine.finish();
+    SimulationResult result = Simulation.run(options.withMasks(masks), display, cluster());
+    if (study == null) {
+      LiveLine.finish();
+    }
     Map<String, Object> json = Json.fields(result);
     List<String> more = new ArrayList<>();
     ModelDirectory model =
@@ -284,6 +403,9 @@ final class SimulateCommand extends Verb {
         out == null
             ? "The model is deleted now; --out DIR keeps it."
             : "The model is in " + model.path());
+    if (study != null) {
+      DurableFiles.write(out.resolve(RESULT), new ObjectMapper().writeValueAsBytes(json));
+    }
     print(
         output,
         json,

@@ -133,6 +133,38 @@ class SimulateIT {
         .isEqualTo(simulated("--sites", 8, "--cohort", 6, "--dropout", 0.2).path("modelDigest"));
   }
 
+  @Test
+  @Tag("slow")
+  void aStudyIsWorkedThroughThoughOneOfItsProcessesIsKilled() throws Exception {
+    Path study = Files.createDirectory(directory.resolve("study"));
+    List<String> names = List.of("a", "b", "c");
+    for (String name : names) {
+      Files.copy(job, study.resolve(name + ".yaml"));
+    }
+    Files.writeString(study.resolve("bad.yaml"), "rounds: many");
+    Path log = directory.resolve("stderr");
+    ProcessBuilder task =
+        new ProcessBuilder("sh", "../examples/slurm/study.sh", study.toString(), "--sites", "6")
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+    task.environment().put("TRIBUTARY", distribution() + "/bin/tributary");
+    Process killed = task.start();
+    awaitRows(study.resolve("a.out/rounds.csv"), 1, killed);
+    killed.destroyForcibly().waitFor();
+    int unfinished = Files.exists(study.resolve("a.out/result.json")) ? 0 : 1;
+    Files.delete(log);
+    Process one = task.start();
+    Process other = task.start();
+    assertThat(Math.max(one.waitFor(), other.waitFor())).isEqualTo(1);
+    assertThat(read(log)).contains("bad.yaml is left undone");
+    assertThat(read(log).lines().filter(line -> line.matches("Takes .*/[abc].yaml")))
+        .hasSize(2 + unfinished)
+        .doesNotHaveDuplicates();
+    String digest = simulated("--sites", 6).path("modelDigest").asText();
+    names.forEach(
+        name -> assertThat(read(study.resolve(name + ".out/result.json"))).contains(digest));
+  }
+
   private void givesTheDeployedRunsModel(int threads) throws Exception {
     Map<String, byte[]> texts = texts("north", "south", "west");
     JsonNode simulated =

@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.TrainingTask;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
@@ -63,6 +65,16 @@ interface ClientStorage {
 
   /** The jobs' logs; empty if none are kept. */
   default Optional<SiteLog> logs() {
+    return Optional.empty();
+  }
+
+  /** Reads an offered job. */
+  default JobSpec job(byte[] json) {
+    return JobSpec.fromJson(json);
+  }
+
+  /** The ticket of an update that a cluster trains and keeps; empty if it is trained here. */
+  default Optional<ReadyUpdate> ticket(TaskOrder order, TrainingTask task) {
     return Optional.empty();
   }
 

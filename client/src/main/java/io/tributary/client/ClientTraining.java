@@ -7,7 +7,6 @@ import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
-import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -83,6 +82,10 @@ final class ClientTraining {
     MaskedRound masks = order.masking() == null ? null : masks(order, weights);
     TrainingTask task = new TrainingTask(terms.job(), order.id().round(), site, weights);
     keepScaling(order);
+    Optional<ReadyUpdate> ticket = storage.ticket(order, task);
+    if (ticket.isPresent()) {
+      return ticket.get();
+    }
     LocalUpdate update = trainer.train(task, control);
     control.checkNotCancelled();
     float[] values = terms.prepare(update);
@@ -109,8 +112,7 @@ final class ClientTraining {
 
   private static Digest digest(float[] weights) throws IOException {
     MessageDigest sha256 = Sha256.begin();
-    new Float32Encoding()
-        .write(weights, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
+    FloatFile.write(weights, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
     return Digest.of(sha256.digest());
   }
 

@@ -167,7 +167,8 @@ final class MaskFile {
   }
 
   private static Digest digest(ByteBuffer entry, int index) {
-    int from = Integer.BYTES + index * Digest.BYTES;
-    return Digest.of(Arrays.copyOfRange(entry.array(), from, from + Digest.BYTES));
+    byte[] bytes = new byte[Digest.BYTES];
+    entry.get(Integer.BYTES + index * Digest.BYTES, bytes);
+    return Digest.of(bytes);
   }
 }

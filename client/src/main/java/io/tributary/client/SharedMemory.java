@@ -3,7 +3,9 @@ package io.tributary.client;
 import io.netty.buffer.ByteBuf;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
@@ -22,11 +24,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /**
  * What the clients of a simulation keep, in the memory of their process: one copy of a model for
@@ -44,6 +48,56 @@ public final class SharedMemory implements ClientStorage {
 
   private final Map<SiteName, PrivacyAccount> accounts = new ConcurrentHashMap<>();
   private final Map<SiteName, ReadyUpdate> privateUpdates = new ConcurrentHashMap<>();
+  private final Function<TrainingTask, Ticket> cluster; // null without one
+  private byte[] jobJson;
+  private JobSpec job;
+
+  /**
+   * What a site uploads in place of an update that stays on a cluster, and the training's metrics.
+   */
+  public record Ticket(ByteBuffer bytes, Map<String, Double> metrics) {}
+
+  /** For clients that train themselves. */
+  public SharedMemory() {
+    this(null);
+  }
+
+  /** For clients whose trainings a cluster does, with {@link #prepare}. */
+  public SharedMemory(Function<TrainingTask, Ticket> cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * The values that a client would send of an update.
+   *
+   * @throws TaskRefusedException if it would send none
+   */
+  public static float[] prepare(JobSpec job, LocalUpdate update) {
+    return new UpdateTerms(job, null, WireLimits.DEFAULT).prepare(update);
+  }
+
+  @Override
+  public Optional<ReadyUpdate> ticket(TaskOrder order, TrainingTask task) {
+    return Optional.ofNullable(cluster)
+        .map(there -> there.apply(task))
+        .map(
+            ticket ->
+                ReadyUpdate.of(
+                    order,
+                    ChunkSource.ofBytes(
+                        ticket.bytes(), Manifest.of(ticket.bytes(), order.terms().chunkBytes())),
+                    order.terms().declared(ticket.metrics())));
+  }
+
+  /** Once for all clients. */
+  @Override
+  public JobSpec job(byte[] json) {
+    if (!Arrays.equals(json, jobJson)) {
+      job = JobSpec.fromJson(json);
+      jobJson = json;
+    }
+    return job;
+  }
 
   private static final class Model {
     private final Manifest manifest;

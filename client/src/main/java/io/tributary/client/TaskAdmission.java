@@ -82,7 +82,7 @@ final class TaskAdmission {
   }
 
   private UpdateTerms terms(TaskId id, byte[] jobJson, Manifest model) {
-    JobSpec job = JobSpec.fromJson(jobJson);
+    JobSpec job = storage.job(jobJson);
     boolean trains = id.kind() == TaskId.Kind.TRAIN;
     String run = id.runId();
     if (!run.startsWith(job.name())

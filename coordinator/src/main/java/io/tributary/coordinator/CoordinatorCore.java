@@ -10,6 +10,7 @@ import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import io.tributary.coordinator.job.Pace;
+import io.tributary.coordinator.job.RemoteSum;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.EjectedSites;
@@ -62,6 +63,7 @@ public final class CoordinatorCore {
    * @param random of run ids and pseudonym keys: a {@code SecureRandom} but in simulations
    * @param siteVerifier of masked jobs; without one the masks are left out, which only simulated
    *     sites accept
+   * @param remote of a simulation on a cluster
    */
   public record Ports(
       Executor owner,
@@ -71,7 +73,8 @@ public final class CoordinatorCore {
       ReceiptSigner signer,
       CrashPoint crash,
       RandomGenerator random,
-      Optional<SiteVerifier> siteVerifier) {
+      Optional<SiteVerifier> siteVerifier,
+      Optional<RemoteSum> remote) {
     /** Masks are left out. */
     public Ports(
         Executor owner,
@@ -81,7 +84,7 @@ public final class CoordinatorCore {
         ReceiptSigner signer,
         CrashPoint crash,
         RandomGenerator random) {
-      this(owner, timer, disk, clock, signer, crash, random, Optional.empty());
+      this(owner, timer, disk, clock, signer, crash, random, Optional.empty(), Optional.empty());
     }
   }
 

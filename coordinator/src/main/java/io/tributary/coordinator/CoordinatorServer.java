@@ -125,7 +125,8 @@ public final class CoordinatorServer implements AutoCloseable {
                   signer,
                   start.crash(),
                   new SecureRandom(),
-                  Optional.of(new SiteCertificates(own.root()))));
+                  Optional.of(new SiteCertificates(own.root())),
+                  Optional.empty()));
       owner.onFailure(core::fail);
       examine(core);
       ledger.beginWriting(); // from here on the home is changed

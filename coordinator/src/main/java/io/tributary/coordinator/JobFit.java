@@ -6,6 +6,8 @@ import io.tributary.common.masks.Members;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.coordinator.job.RemoteSum;
+import java.util.Optional;
 
 /**
  * Whether this machine can hold a job at all, asked before anything starts. (That its sums cannot
@@ -18,9 +20,6 @@ final class JobFit {
   /** States of the server's optimizer on disk: the head's, and the next. In memory are tiles. */
   private static final int STATES_ON_DISK = 2;
 
-  /** Half of what an entry of the transparency log can name: the rest is for sites replaced. */
-  private static final int MAX_SELECTED_SITES = LogEntry.MAX_SITES / 2;
-
   private JobFit() {}
 
   /**
@@ -28,19 +27,26 @@ final class JobFit {
    *
    * @throws UserErrorException naming what does not fit, and what to do
    */
-  static void require(JobSpec job, WireLimits limits, long usableDiskBytes) {
+  static void require(
+      JobSpec job, WireLimits limits, long usableDiskBytes, Optional<RemoteSum> remote) {
     Layout layout = job.modelConfig().layout();
     long modelBytes = (long) layout.parameterCount() * Float.BYTES;
-    long updateBytes = job.updateBytes() + Members.mostTrailerBytes(job);
+    long updateBytes =
+        remote.isPresent()
+            ? RemoteSum.TICKET_BYTES
+            : job.updateBytes() + Members.mostTrailerBytes(job);
     int unusedChunkBytes =
         limits.chunkBytesFor(Math.max(modelBytes, updateBytes)); // throws when it cannot be sent
     int sites = job.round().selectedSites();
-    if (sites > MAX_SELECTED_SITES) {
+    // Half of what an entry of the log can name: the rest is for sites that are replaced.
+    int most =
+        Math.min(LogEntry.MAX_SITES, limits.maxControlFrameBytes() / LogEntry.SITE_BYTES) / 2;
+    if (sites > most) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           ("a round asks %s sites but its entry in the transparency log has room for %s: lower"
                   + " round.cohort or round.over-selection")
-              .formatted(sites, MAX_SELECTED_SITES));
+              .formatted(sites, most));
     }
     long stateBytes = job.server().stateValues(layout.trainableCount()) * Float.BYTES;
     double diskBytes =

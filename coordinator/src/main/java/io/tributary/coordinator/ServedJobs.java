@@ -113,7 +113,8 @@ final class ServedJobs implements Jobs {
               ports
                   .siteVerifier()
                   .filter(any -> row.spec().masksUpdates())
-                  .map(verifier -> new JobMasks(row, ledger, verifier, ports.disk())));
+                  .map(verifier -> new JobMasks(row, ledger, verifier, ports.disk())),
+              ports.remote().isPresent());
     }
 
     /** As it was when it was taken up. */
@@ -338,7 +339,7 @@ final class ServedJobs implements Jobs {
   private JobRow add(JobSpec job) {
     requireServing();
     ImportedModels.of(home).require(job);
-    JobFit.require(job, limits, options.usableDiskBytes().getAsLong());
+    JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());
     int queued = ledger.countJobs(Set.of(JobState.QUEUED));
     if (queued >= options.maxQueuedJobs()) {
       throw refused(
@@ -752,6 +753,7 @@ final class ServedJobs implements Jobs {
             ports.disk(),
             ports.crash(),
             options.keepSpools());
+    ports.remote().ifPresent(models::sumBy);
     return new Stores(uploads(row), models);
   }
 

@@ -11,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.wire.WireLimits;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class JobFitTest {
@@ -33,14 +34,16 @@ class JobFitTest {
 
   @Test
   void acceptsAJobThatJustFits() {
-    assertThatCode(() -> JobFit.require(JOB, limits(MODEL_BYTES), 7 * MODEL_BYTES))
+    assertThatCode(
+            () -> JobFit.require(JOB, limits(MODEL_BYTES), 7 * MODEL_BYTES, Optional.empty()))
         .doesNotThrowAnyException();
   }
 
   @Test
   void refusesARoundThatNoLogEntryCanName() {
     JobSpec crowd = JOB.with(1L, 1, new RoundRules(2_049, 1.0, 1, null, null, null, null, null));
-    assertThatThrownBy(() -> JobFit.require(crowd, limits(MODEL_BYTES), Long.MAX_VALUE))
+    assertThatThrownBy(
+            () -> JobFit.require(crowd, limits(MODEL_BYTES), Long.MAX_VALUE, Optional.empty()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("a round asks 2049 sites")
         .hasMessageContaining("2048")
@@ -49,14 +52,16 @@ class JobFitTest {
 
   @Test
   void refusesAModelBeyondTheWireLimit() {
-    assertThatThrownBy(() -> JobFit.require(JOB, limits(MODEL_BYTES - 1), 7 * MODEL_BYTES))
+    assertThatThrownBy(
+            () -> JobFit.require(JOB, limits(MODEL_BYTES - 1), 7 * MODEL_BYTES, Optional.empty()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining(MODEL_BYTES + " bytes cannot be sent");
   }
 
   @Test
   void refusesARoundThatTheDiskCannotHold() {
-    assertThatThrownBy(() -> JobFit.require(JOB, limits(MODEL_BYTES), 7 * MODEL_BYTES - 1))
+    assertThatThrownBy(
+            () -> JobFit.require(JOB, limits(MODEL_BYTES), 7 * MODEL_BYTES - 1, Optional.empty()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("4 updates of " + MODEL_BYTES + " bytes and 3 models")
         .hasMessageContaining("lower round.cohort");
@@ -66,9 +71,10 @@ class JobFitTest {
   void countsTheStateOfTheServersOptimizer() {
     JobSpec adam = JOB.withServer(new ServerRules(new Adam(null, null, null), null, null, null));
     long needed = 7 * MODEL_BYTES + 2 * 2 * MODEL_BYTES; // two vectors, the head's and the next
-    assertThatCode(() -> JobFit.require(adam, limits(MODEL_BYTES), needed))
+    assertThatCode(() -> JobFit.require(adam, limits(MODEL_BYTES), needed, Optional.empty()))
         .doesNotThrowAnyException();
-    assertThatThrownBy(() -> JobFit.require(adam, limits(MODEL_BYTES), needed - 1))
+    assertThatThrownBy(
+            () -> JobFit.require(adam, limits(MODEL_BYTES), needed - 1, Optional.empty()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("and 2 optimizer states of " + 2 * MODEL_BYTES + " bytes");
   }

@@ -15,8 +15,18 @@ public final class FixedPointSum {
 
   /** Makes room for tiles of up to {@code capacity} values. */
   public FixedPointSum(FixedPoint format, int capacity) {
+    this(format, new long[capacity], 0);
+  }
+
+  private FixedPointSum(FixedPoint format, long[] sums, int length) {
     this.format = format;
-    this.sums = new long[capacity];
+    this.sums = sums;
+    this.length = length;
+  }
+
+  /** Goes on with the caller's sums, in place. */
+  public static FixedPointSum into(FixedPoint format, long[] sums) {
+    return new FixedPointSum(format, sums, sums.length);
   }
 
   /** Starts a tile of {@code length} values at zero. */

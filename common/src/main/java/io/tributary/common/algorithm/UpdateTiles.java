@@ -24,6 +24,38 @@ public final class UpdateTiles implements AutoCloseable {
   private final UpdateEncoding encoding;
   private final ByteBuffer bytes;
   private final List<UpdateReader> open = new ArrayList<>();
+  private final Map<Digest, Double> knownNorms;
+
+  private UpdateTiles(List<FoldInput> inputs, Map<Digest, Double> knownNorms) {
+    this.inputs = inputs;
+    this.knownNorms = knownNorms;
+    this.valueCount = 0;
+    this.encoding = null;
+    this.bytes = null;
+  }
+
+  /**
+   * For how much one of the three means counts updates of which only the {@link #norm}s are here.
+   */
+  public static FoldCounts countsByNorms(
+      Aggregator mean, FixedPoint format, List<FoldInput> inputs, Map<Digest, Double> norms)
+      throws IOException {
+    UpdateTiles updates = new UpdateTiles(inputs, norms);
+    return updates.counts(mean.init(new Aggregator.Spec(format, updates, 1)).counted());
+  }
+
+  /** An update's L2 norm, with the bits that a fold finds. */
+  public static double norm(float[] update) {
+    return Math.sqrt(plusSquares(0, update, update.length));
+  }
+
+  private static double plusSquares(double before, float[] values, int length) {
+    double squares = before;
+    for (int from = 0; from < length; from += Blocks.VALUES) {
+      squares += Blocks.squares(values, from, Math.min(length, from + Blocks.VALUES));
+    }
+    return squares;
+  }
 
   /**
    * Opens updates.
@@ -36,6 +68,7 @@ public final class UpdateTiles implements AutoCloseable {
       throws IOException {
     this.inputs = inputs.stream().sorted(FoldInput.CANONICAL).toList();
     this.valueCount = valueCount;
+    this.knownNorms = Map.of();
     this.encoding = encoding;
     this.bytes = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     try {
@@ -98,6 +131,9 @@ public final class UpdateTiles implements AutoCloseable {
 
   /** The L2 norm of each update, from one pass over them. */
   double[] norms() throws IOException {
+    if (!knownNorms.isEmpty()) {
+      return inputs.stream().mapToDouble(input -> knownNorms.get(input.digest())).toArray();
+    }
     double[] norms = new double[count()];
     float[] tile = new float[Blocks.passValues(Aggregator.TILE_VALUES)];
     for (int i = 0; i < norms.length; i++) {
@@ -105,9 +141,7 @@ public final class UpdateTiles implements AutoCloseable {
       for (long at = 0; at < valueCount; at += tile.length) {
         int length = (int) Math.min(tile.length, valueCount - at);
         read(i, at, length, tile);
-        for (int from = 0; from < length; from += Blocks.VALUES) {
-          squares += Blocks.squares(tile, from, Math.min(length, from + Blocks.VALUES));
-        }
+        squares = plusSquares(squares, tile, length);
       }
       norms[i] = Math.sqrt(squares);
     }

@@ -91,9 +91,13 @@ public record LogEntry(
 
   /**
    * Most sites, folded and dropped together: with {@link Dropped#MAX_REASON_CHARACTERS} it keeps
-   * the largest entry within {@link StatementBodies#MAX_BODY_BYTES}, and so within one frame.
+   * the largest entry within {@link StatementBodies#MAX_BODY_BYTES}. A job must also fit a frame,
+   * which only a simulation makes that large.
    */
-  public static final int MAX_SITES = 4096;
+  public static final int MAX_SITES = 32_768;
+
+  /** Most bytes that one site adds to an entry. */
+  public static final int SITE_BYTES = 256;
 
   /** What stands for "nothing before" in entry 0. */
   public static final Digest NOTHING = Digest.of(new byte[Digest.BYTES]);

@@ -30,7 +30,7 @@ public final class StatementBodies {
    * Largest body. Together with signature and certificate it leaves room in one control frame of
    * the default 1 MiB.
    */
-  public static final int MAX_BODY_BYTES = 960 * 1024;
+  public static final int MAX_BODY_BYTES = 8 * 960 * 1024;
 
   /** Different from what is signed, so that no signature is ever over something hashed here. */
   private static final ByteString ENTRY_HASH =

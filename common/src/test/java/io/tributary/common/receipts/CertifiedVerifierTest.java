@@ -147,7 +147,7 @@ class CertifiedVerifierTest {
                 ENTRY.toBuilder()
                     .setBody(ByteString.copyFrom(new byte[StatementBodies.MAX_BODY_BYTES + 1]))
                     .build()),
-        "983041");
+        "7864321");
   }
 
   /** A newer coordinator's statement is told from a forged one. */

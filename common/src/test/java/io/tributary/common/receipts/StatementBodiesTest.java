@@ -156,7 +156,7 @@ class StatementBodiesTest {
         .isGreaterThan(StatementBodies.MAX_BODY_BYTES / 2);
     assertThatThrownBy(() -> entry(1, 1, LogEntry.MAX_SITES, reason))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("at most 4096 sites, not 4097");
+        .hasMessageContaining("at most 32768 sites, not 32769");
   }
 
   /** Bytes from anywhere are a statement that passed every check, or refused in words. */
@@ -341,7 +341,7 @@ class StatementBodiesTest {
     ByteString body = ByteString.copyFrom(new byte[StatementBodies.MAX_BODY_BYTES + 1]);
     assertThatThrownBy(() -> StatementBodies.entry(body))
         .isInstanceOf(StatementException.class)
-        .hasMessageContaining("983041");
+        .hasMessageContaining("7864321");
   }
 
   /** Another implementation must get the same: a prefix with its zero byte, then the body. */

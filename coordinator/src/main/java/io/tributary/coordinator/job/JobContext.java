@@ -16,6 +16,7 @@ import java.util.function.Consumer;
  * @param journal is given the records of ended attempts
  * @param crash is called at the moments at which a crash would hurt most
  * @param masks of a masked job, unless a simulation leaves them out
+ * @param takesTickets see {@link RemoteSum}
  */
 record JobContext(
     JobRow job,
@@ -32,7 +33,8 @@ record JobContext(
     CrashPoint crash,
     ActivityMeter activity,
     ProgressWatch progress,
-    Optional<JobMasks> masks) {
+    Optional<JobMasks> masks,
+    boolean takesTickets) {
 
   JobSpec spec() {
     return job.spec();
@@ -46,5 +48,12 @@ record JobContext(
   /** Monotonic milliseconds. */
   long now() {
     return timer.nowMillis();
+  }
+
+  /** Length of what a site uploads. */
+  long uploadBytes() {
+    return takesTickets
+        ? RemoteSum.TICKET_BYTES
+        : spec().updateBytes() + masks.map(known -> known.members().trailerBytes()).orElse(0);
   }
 }

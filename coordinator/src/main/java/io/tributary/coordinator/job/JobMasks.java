@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -56,7 +55,7 @@ public final class JobMasks {
   private final JobRow job;
   private final Ledger ledger;
   private final Map<ByteString, SignedStatement> statements = new HashMap<>();
-  private final SortedMap<SiteName, List<ByteString>> keys = new TreeMap<>(); // the oldest first
+  private final Map<SiteName, List<ByteString>> keys = new TreeMap<>(); // the oldest first
   private final Map<SiteName, ByteString> lastStated = new HashMap<>();
   private Optional<Members> members;
 

@@ -128,7 +128,8 @@ public final class JobRunner {
       Ledger ledger,
       Consumer<RoundRecord> journal,
       CrashPoint crash,
-      Optional<JobMasks> masks) {
+      Optional<JobMasks> masks,
+      boolean takesTickets) {
     this.context =
         new JobContext(
             job,
@@ -145,7 +146,8 @@ public final class JobRunner {
             crash,
             new ActivityMeter(),
             new ProgressWatch(job.spec().round().stallMillis(), timer, gateway::movedBytes),
-            masks);
+            masks,
+            takesTickets);
     this.answers = new LedgerAnswers(ledger, limits);
     this.messages = new TaskMessages(context, answers);
     this.history = new RoundHistory(context);

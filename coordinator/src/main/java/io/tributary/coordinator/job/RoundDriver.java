@@ -558,9 +558,7 @@ final class RoundDriver extends Phase {
             manifest, offer.getWeight(), offer.getMetricsMap(), model.digest());
     Optional<String> violation =
         facts
-            .violation(
-                context.spec(),
-                context.masks().map(masks -> masks.members().trailerBytes()).orElse(0))
+            .violation(context.spec(), context.uploadBytes())
             .or(
                 () ->
                     context

@@ -40,20 +40,20 @@ public interface UploadStore {
      * What the offer must keep to before a byte of the update is taken: shape, weight, declared
      * metrics.
      *
-     * @param trailerBytes what follows the values of a masked update
+     * @param uploadBytes that every upload of the job has
      * @return why it is refused, or nothing
      */
-    Optional<String> violation(JobSpec job, int trailerBytes) {
+    Optional<String> violation(JobSpec job, long uploadBytes) {
       int valueBytes = job.masksUpdates() ? 1 : job.update().encoding().valueBytes();
       long maxWeight = job.update().maxWeight();
       List<String> declaredMetrics = job.trainingMetrics();
-      if (manifest.totalBytes() != job.updateBytes() + trailerBytes) {
+      if (manifest.totalBytes() != uploadBytes) {
         return Optional.of(
             "update has %s bytes but %s trainable parameters need %s"
                 .formatted(
                     manifest.totalBytes(),
                     job.modelConfig().layout().trainableCount(),
-                    job.updateBytes() + trailerBytes));
+                    uploadBytes));
       }
       if (manifest.chunkBytes() % valueBytes != 0) {
         return Optional.of(

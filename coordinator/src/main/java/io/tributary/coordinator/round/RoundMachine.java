@@ -226,7 +226,7 @@ public final class RoundMachine {
                       plan.masks().orElseThrow().threshold(),
                       plan.startWaitMillis(),
                       plan.masks().orElseThrow().members().stream()
-                          .filter(roster.connected()::contains)
+                          .filter(site -> roster.connected().contains(site))
                           .toList())
               : "only %s of at least %s sites could take part within %s ms"
                   .formatted(retained + eligible, plan.quorum(), plan.startWaitMillis());

@@ -26,6 +26,7 @@ import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.ModelReference;
 import io.tributary.coordinator.job.ModelStore;
 import io.tributary.coordinator.job.ModelStore.Draft;
+import io.tributary.coordinator.job.RemoteSum;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
@@ -86,6 +87,8 @@ public final class FileModelStore implements ModelStore {
       keepAll; // else the head, and the one before it, which sites may still fetch
   private Optional<ModelRow> examined = Optional.empty(); // confined to the lane
   private volatile String retained = "";
+  private volatile RemoteSum remote; // null unless uploads are tickets
+
   private FoldCounts counts; // of what was folded last; owned by the lane
 
   /**
@@ -184,6 +187,11 @@ public final class FileModelStore implements ModelStore {
         });
   }
 
+  /** Uploads are tickets of updates that are added elsewhere. */
+  public void sumBy(RemoteSum elsewhere) {
+    remote = elsewhere;
+  }
+
   @Override
   public void retain(String digest) {
     retained = digest;
@@ -226,7 +234,11 @@ public final class FileModelStore implements ModelStore {
   public CompletableFuture<Void> fold(ModelReference base, List<FoldInput> updates) {
     return lane.perform(
         () -> {
-          if (spec.masksUpdates()) {
+          if (remote != null) {
+            RemoteSum.Sum sum = remote.of(base, updates);
+            fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step(base));
+            counts = sum.counts();
+          } else if (spec.masksUpdates()) {
             MaskedSum sum =
                 JobMasks.sum(ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
             fold.apply(base.weights(), sum, models.unsealedFile(NEXT), step(base));

@@ -21,6 +21,7 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.coordinator.job.RemoteSum;
 import io.tributary.coordinator.job.UploadStore;
 import io.tributary.coordinator.job.UploadStore.Commit;
 import io.tributary.coordinator.job.UploadStore.UploadFacts;
@@ -704,8 +705,11 @@ public final class SpoolUploadStore implements UploadStore {
           new ValueCheck(
               layout,
               rules.maxAbs(),
-              rules.encoding()); // Masked values are noise; their sum is checked when it is opened.
-      ChunkInspector inspector = job.spec().masksUpdates() ? ChunkInspector.NONE : checked;
+              rules.encoding()); // Masked values are checked as a sum, and a ticket has none.
+      ChunkInspector inspector =
+          job.spec().masksUpdates() || offered.totalBytes() == RemoteSum.TICKET_BYTES
+              ? ChunkInspector.NONE
+              : checked;
       prepare(task.round(), task.attempt());
       try {
         return ChunkSpool.open(file, offered, inspector);

@@ -25,7 +25,8 @@ class UploadFactsTest {
 
   private static Optional<String> violation(
       Manifest manifest, long weight, Map<String, Double> metrics) {
-    return new UploadStore.UploadFacts(manifest, weight, metrics, "").violation(JOB, 0);
+    return new UploadStore.UploadFacts(manifest, weight, metrics, "")
+        .violation(JOB, JOB.updateBytes());
   }
 
   @Test

@@ -213,7 +213,8 @@ final class World implements SiteGateway, Timer {
             mortal,
             record -> {},
             this::reached,
-            Optional.empty());
+            Optional.empty(),
+            false);
     queue.add(runner::start);
   }
 

@@ -49,10 +49,13 @@ final class OutDirectory {
    *
    * @throws UserErrorException of kind REFUSED if something else is there, naming the difference
    */
-  static OutDirectory open(SimulationOptions options) throws IOException {
+  static OutDirectory open(SimulationOptions options, boolean onCluster) throws IOException {
     Path path = options.out().toAbsolutePath().normalize();
     Path file = path.resolve(IDENTITY);
     ObjectNode wanted = identity(options);
+    if (onCluster) {
+      wanted.put("--cluster", "given"); // its spools hold tickets
+    }
     if (Files.exists(file)) {
       requireSame(path, read(file), wanted);
     } else {
@@ -154,7 +157,11 @@ final class OutDirectory {
     }
     if (Files.isDirectory(path)) {
       try (Stream<Path> files = Files.list(path)) {
-        if (files.findAny().isPresent()) {
+        if (files
+            .map(file -> file.getFileName().toString())
+            .anyMatch(
+                name ->
+                    !(name.startsWith(IDENTITY) && name.endsWith(DurableFiles.TEMPORARY_SUFFIX)))) {
           throw new UserErrorException(
               Kind.REFUSED,
               "--out "

@@ -6,6 +6,8 @@ import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
 import io.tributary.client.ClientPorts;
 import io.tributary.client.train.LocalPlan;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
@@ -15,6 +17,7 @@ import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
+import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.time.VirtualTime;
 import io.tributary.common.tls.CertificateFiles;
@@ -25,6 +28,7 @@ import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
+import io.tributary.coordinator.job.RemoteSum;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.JobRow;
@@ -65,9 +69,24 @@ public final class Simulation {
 
   private static final double NANOS = 1e9;
 
+  /**
+   * A frame holds the log's largest entry. Masks keep the usual bound, for which their sums are
+   * laid out.
+   */
+  private static final WireLimits LIMITS =
+      Kinds.with(
+          Kinds.with(
+              WireLimits.DEFAULT,
+              "max-pending-control-bytes",
+              LogEntry.MAX_SITES * LogEntry.SITE_BYTES),
+          "max-control-frame-bytes",
+          LogEntry.MAX_SITES * LogEntry.SITE_BYTES);
+
   private final SimulationOptions options;
   private final SimulationListener audience;
   private final JobSpec job;
+  private final Optional<Cluster> cluster;
+  private Optional<ClusterDriver> driver = Optional.empty();
   private final long startNanos = System.nanoTime();
   private final List<RoundLine> lines = new ArrayList<>();
   private final Set<String> recorded = new HashSet<>(); // attempts that have a line
@@ -79,7 +98,9 @@ public final class Simulation {
   /** The one time of coordinator, connections and clients. */
   private static final class Time extends VirtualTime implements Timer {}
 
-  private Simulation(SimulationOptions options, SimulationListener audience) {
+  private Simulation(
+      SimulationOptions options, SimulationListener audience, Optional<Cluster> cluster) {
+    this.cluster = cluster;
     this.options = options;
     this.audience = audience;
     this.job = options.job();
@@ -96,7 +117,26 @@ public final class Simulation {
    */
   public static SimulationResult run(SimulationOptions options, SimulationListener audience)
       throws IOException {
-    return new Simulation(options, audience).run();
+    return run(options, audience, Optional.empty());
+  }
+
+  /**
+   * The same, perhaps with a cluster that trains and adds; it is opened when it is needed, and
+   * closed.
+   */
+  public static SimulationResult run(
+      SimulationOptions options, SimulationListener audience, Optional<Cluster> cluster)
+      throws IOException {
+    cluster.ifPresent(any -> ClusterDriver.requireFit(options));
+    try {
+      return new Simulation(options, audience, cluster).run();
+    } catch (UncheckedIOException e) {
+      throw UserErrorException.failed(
+          OneLine.of(e.getCause()) + ". With --out, the same command goes on when that is mended",
+          e);
+    } finally {
+      cluster.ifPresent(Cluster::close);
+    }
   }
 
   private SimulationResult run() throws IOException {
@@ -113,7 +153,7 @@ public final class Simulation {
                 + names.subList(0, PrivacyRules.FEWEST_MEMBERS));
       }
     }
-    OutDirectory out = OutDirectory.open(options);
+    OutDirectory out = OutDirectory.open(options, cluster.isPresent());
     try (CoordinatorHome home = CoordinatorHome.open(out.coordinatorHome());
         Ledger ledger = SqliteLedger.open(home.ledger(), home.path())) {
       Optional<JobRow> known = ledger.jobs().stream().findFirst();
@@ -150,10 +190,20 @@ public final class Simulation {
       Ledger ledger,
       RoundTables tables)
       throws IOException {
+    if (cluster.isPresent()) {
+      try {
+        cluster.get().open(ClusterNode.recipe(options));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      driver = Optional.of(new ClusterDriver(cluster.get(), job, plans, audience));
+    }
     Time time = new Time();
     TlsMaterial receipts = receiptKey(out);
     long held = Runtime.getRuntime().maxMemory() / HELD_HEAP_SHARE;
-    try (WorkerPool workers = new WorkerPool(options.workers(), options.threadsPerWorker(), held)) {
+    try (WorkerPool workers =
+        new WorkerPool(
+            cluster.isPresent() ? 0 : options.workers(), options.threadsPerWorker(), held)) {
       VirtualFleet[] fleet =
           new VirtualFleet[1]; // it needs the coordinator, which needs the ledger
       LedgerWatch watched =
@@ -162,7 +212,7 @@ public final class Simulation {
           new CoordinatorCore(
               home.path(),
               watched,
-              WireLimits.DEFAULT,
+              options.masks() ? WireLimits.DEFAULT : LIMITS,
               Pace.DEFAULT,
               coreOptions(home),
               new CoordinatorCore.Ports(
@@ -175,7 +225,8 @@ public final class Simulation {
                   new SecureRandom(),
                   options.masks()
                       ? Optional.of(new SiteCertificates(receipts.root()))
-                      : Optional.empty()));
+                      : Optional.empty(),
+                  driver.map(RemoteSum.class::cast)));
       fleet[0] =
           new VirtualFleet(
               options,
@@ -186,7 +237,8 @@ public final class Simulation {
               audience,
               new CertifiedVerifier(receipts.root()),
               core::listener,
-              site -> options.masks() ? Optional.of(masks(out, site)) : Optional.empty());
+              site -> options.masks() ? Optional.of(masks(out, site)) : Optional.empty(),
+              driver);
       return play(core, time, fleet[0], workers);
     }
   }
@@ -211,7 +263,7 @@ public final class Simulation {
           summary.outcome(),
           summary.reason(),
           summary.peakResidentBytes(),
-          workers.trainingNanos());
+          driver.map(ClusterDriver::trainingNanos).orElseGet(workers::trainingNanos));
     } catch (CompletionException e) {
       throw failure(e.getCause());
     }
@@ -264,7 +316,7 @@ public final class Simulation {
 
   private void line(String json, RoundTables tables, WorkerPool workers) {
     long now = System.nanoTime();
-    long training = workers.trainingNanos();
+    long training = driver.map(ClusterDriver::trainingNanos).orElseGet(workers::trainingNanos);
     try {
       RoundRecord record = mapper.readValue(json, RoundRecord.class);
       if (!recorded.add(record.round() + "." + record.attempt())) {
@@ -295,6 +347,7 @@ public final class Simulation {
       String outcome, String reason, Long peakResidentBytes, long trainingNanos) {
     double wall = (System.nanoTime() - startNanos) / NANOS;
     double training = trainingNanos / NANOS;
+    int workers = driver.isPresent() ? cluster.orElseThrow().slots() : options.workers();
     boolean completed = outcome.equals("completed");
     RoundRecord last = best.kept(completed).orElse(null);
     int committed = (int) lines.stream().filter(line -> line.outcome().equals("committed")).count();
@@ -309,14 +362,14 @@ public final class Simulation {
         job.seed(),
         job.round().cohort(),
         job.round().quorum(),
-        options.workers(),
+        workers,
         lines.isEmpty() ? null : lines.get(0).heldOutLoss(),
         last == null ? null : last.heldOut().loss(),
         last == null ? null : last.modelDigest(),
         lines.stream().mapToLong(RoundLine::dropped).sum(),
         wall,
         training,
-        training == 0 ? null : wall * options.workers() / training,
+        training == 0 ? null : wall * workers / training,
         peakResidentBytes,
         options.out().toAbsolutePath().normalize().toString(),
         lines,

@@ -24,6 +24,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -116,6 +117,9 @@ final class VirtualClient implements LocalTrainer {
 
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
+    if (fleet.cluster.isPresent()) {
+      return fleet.cluster.get().evaluate(name, task);
+    }
     return fleet.workers.train(engine -> site.trainer().apply(engine).evaluate(task, control));
   }
 
@@ -200,13 +204,16 @@ final class VirtualClient implements LocalTrainer {
         this.whenEnded = whenEnded;
         DropoutModel.Lot lot = fleet.fate.of(name, task, amount);
         this.piece = lot.drops() ? null : fleet.submit(task, amount, lot.millis(), work);
+        fleet.cluster.ifPresent(cluster -> cluster.works(name, !lot.drops()));
         this.cancelTimer =
             fleet.time.after(lot.millis(), lot.drops() ? Life.this::dropOut : this::finish);
       }
 
       private void finish() {
         over = true;
-        end(result());
+        Ending<R> ending = result();
+        fleet.cluster.ifPresent(cluster -> cluster.works(name, false));
+        end(ending);
       }
 
       @Override
@@ -214,6 +221,7 @@ final class VirtualClient implements LocalTrainer {
         if (!over) {
           over = true;
           cancelTimer.run();
+          fleet.cluster.ifPresent(cluster -> cluster.works(name, false));
           if (piece != null) {
             piece.cancel();
           }
@@ -236,6 +244,9 @@ final class VirtualClient implements LocalTrainer {
         } catch (ExecutionException e) {
           if (e.getCause() instanceof TaskRefusedException refused) {
             return new Ending.Refused<>(refused.getMessage());
+          }
+          if (e.getCause() instanceof UncheckedIOException cluster) {
+            throw cluster;
           }
           throw new IllegalStateException("site " + name + " failed in " + task, e.getCause());
         }

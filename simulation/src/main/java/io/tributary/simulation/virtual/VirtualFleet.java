@@ -29,7 +29,8 @@ final class VirtualFleet {
   final SimulationListener audience;
   final StatementVerifier verifier;
   final Function<SiteName, WireListener> coordinator;
-  final SharedMemory memory = new SharedMemory();
+  final SharedMemory memory;
+  final Optional<ClusterDriver> cluster;
   final DropoutModel fate;
   final Attack attack;
   final Function<SiteName, Optional<ClientPorts.Masks>> masks;
@@ -53,8 +54,11 @@ final class VirtualFleet {
       SimulationListener audience,
       StatementVerifier verifier,
       Function<SiteName, WireListener> coordinator,
-      Function<SiteName, Optional<ClientPorts.Masks>> masks) {
+      Function<SiteName, Optional<ClientPorts.Masks>> masks,
+      Optional<ClusterDriver> cluster) {
     this.masks = masks;
+    this.cluster = cluster;
+    this.memory = cluster.map(there -> new SharedMemory(there::train)).orElseGet(SharedMemory::new);
     this.job = options.job();
     this.time = time;
     // Key statements are dated, and certificates know no virtual time.

@@ -72,7 +72,9 @@ final class WorkerPool implements AutoCloseable {
   synchronized <R> Piece<R> submit(
       long dueMillis, long cost, long resultBytes, boolean ahead, TaskExecutor.Work<R> work) {
     Piece<R> piece = new Piece<>(dueMillis, cost, resultBytes, ahead, work);
-    fresh.add(piece);
+    if (!threads.isEmpty()) {
+      fresh.add(piece);
+    }
     return piece;
   }
 
@@ -211,11 +213,14 @@ final class WorkerPool implements AutoCloseable {
     }
 
     /**
-     * Waits for the result; it is handed out once.
+     * Waits for the result; it is handed out once. Without workers, the caller does the work now.
      *
      * @throws ExecutionException if the work threw
      */
     R take() throws ExecutionException, InterruptedException {
+      if (threads.isEmpty()) {
+        run();
+      }
       synchronized (WorkerPool.this) {
         awaited = this;
         release();

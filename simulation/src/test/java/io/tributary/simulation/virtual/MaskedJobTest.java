@@ -280,7 +280,8 @@ class MaskedJobTest {
                 new Ed25519ReceiptSigner(receipts),
                 CrashPoint.NONE,
                 new SecureRandom(),
-                masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty()));
+                masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty(),
+                Optional.empty()));
     core.start();
     List.copyOf(clients.keySet()).forEach(this::start);
   }

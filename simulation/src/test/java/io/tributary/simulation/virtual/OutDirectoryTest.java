@@ -34,25 +34,27 @@ class OutDirectoryTest {
 
   @Test
   void theSameSimulationGoesOnWhateverTheNumberOfWorkers() throws IOException {
-    Path out = OutDirectory.open(options()).path();
-    assertThat(OutDirectory.open(options(Jobs.tiny(3, 2), new Partition.Iid(), "text", 4)).path())
+    Path out = OutDirectory.open(options(), false).path();
+    assertThat(
+            OutDirectory.open(options(Jobs.tiny(3, 2), new Partition.Iid(), "text", 4), false)
+                .path())
         .isEqualTo(out);
   }
 
   @Test
   void aDirectoryOfAnOlderVersionGoesOn() throws IOException {
-    Path out = OutDirectory.open(options()).path();
+    Path out = OutDirectory.open(options(), false).path();
     Path identity = out.resolve("simulation.json");
     String older = Files.readString(identity).replace("--threads", "TRIBUTARY_THREADS");
     assertThat(Files.writeString(identity, older)).content().contains("TRIBUTARY_THREADS");
-    assertThat(OutDirectory.open(options()).path()).isEqualTo(out);
+    assertThat(OutDirectory.open(options(), false).path()).isEqualTo(out);
   }
 
   @Test
   void anAttackIsAnotherSimulation() throws IOException {
-    Path out = OutDirectory.open(options()).path();
+    Path out = OutDirectory.open(options(), false).path();
     SimulationOptions attacked = options().with(options().job(), new Attack(1, -10), out);
-    assertThatThrownBy(() -> OutDirectory.open(attacked))
+    assertThatThrownBy(() -> OutDirectory.open(attacked, false))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("--attackers is 1 but was absent there");
   }
@@ -66,18 +68,19 @@ class OutDirectoryTest {
 
   @Test
   void anotherSimulationIsRefusedWithEachDifferenceNamed() throws IOException {
-    Path file = OutDirectory.open(options()).path().resolve("simulation.json");
+    Path file = OutDirectory.open(options(), false).path().resolve("simulation.json");
     byte[] before = Files.readAllBytes(file);
     JobSpec other = Jobs.tiny(3, 2).with(6, 4, Jobs.tiny(3, 2).round());
     assertThatThrownBy(
-            () -> OutDirectory.open(options(other, new Partition.Dirichlet(0.5), "text", 1)))
+            () -> OutDirectory.open(options(other, new Partition.Dirichlet(0.5), "text", 1), false))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("holds another simulation")
         .hasMessageContaining("--partition is dirichlet:0.5 but was iid there")
         .hasMessageContaining("job.seed is 6 but was 5 there")
         .hasMessageContaining("job.rounds is 4 but was 2 there");
     assertThatThrownBy(
-            () -> OutDirectory.open(options(Jobs.tiny(3, 2), new Partition.Iid(), "other", 1)))
+            () ->
+                OutDirectory.open(options(Jobs.tiny(3, 2), new Partition.Iid(), "other", 1), false))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("the texts are not the same");
     assertThat(Files.readAllBytes(file)).isEqualTo(before);
@@ -87,7 +90,7 @@ class OutDirectoryTest {
   void aDirectoryOfSomethingElseIsRefusedAndLeftAlone() throws IOException {
     Path out = Files.createDirectory(directory.resolve("out"));
     Files.writeString(out.resolve("thesis.txt"), "important");
-    assertThatThrownBy(() -> OutDirectory.open(options()))
+    assertThatThrownBy(() -> OutDirectory.open(options(), false))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("holds something that is no simulation");
     assertThat(out).isDirectoryContaining(file -> file.endsWith("thesis.txt"));
@@ -100,11 +103,11 @@ class OutDirectoryTest {
   void aFileInItsPlaceAndADamagedIdentityAreNamed() throws IOException {
     Path out = directory.resolve("out");
     Files.writeString(out, "a file");
-    assertThatThrownBy(() -> OutDirectory.open(options())).hasMessageContaining("is a file");
+    assertThatThrownBy(() -> OutDirectory.open(options(), false)).hasMessageContaining("is a file");
     Files.delete(out);
-    Path file = OutDirectory.open(options()).path().resolve("simulation.json");
+    Path file = OutDirectory.open(options(), false).path().resolve("simulation.json");
     Files.writeString(file, "{\"format\":");
-    assertThatThrownBy(() -> OutDirectory.open(options()))
+    assertThatThrownBy(() -> OutDirectory.open(options(), false))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("simulation.json is damaged");
   }

@@ -1,0 +1,21 @@
+<assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
+  <id>jar</id>
+  <formats><format>jar</format></formats>
+  <includeBaseDirectory>false</includeBaseDirectory>
+  <fileSets>
+    <fileSet>
+      <directory>target/classes</directory>
+      <outputDirectory>.</outputDirectory>
+    </fileSet>
+    <fileSet>
+      <directory>../target/classes</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes><include>**/Cluster.class</include><include>**/Cluster$Node.class</include></includes>
+    </fileSet>
+    <fileSet>
+      <directory>../../cli/target/tributary</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes><include>lib/**/*.jar</include><include>LICENSE</include></includes>
+    </fileSet>
+  </fileSets>
+</assembly>

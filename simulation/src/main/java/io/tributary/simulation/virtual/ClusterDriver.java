@@ -1,0 +1,225 @@
+package io.tributary.simulation.virtual;
+
+import io.tributary.client.SharedMemory;
+import io.tributary.client.train.EvaluationTask;
+import io.tributary.client.train.LocalEvaluation;
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.TrainingTask;
+import io.tributary.common.algorithm.Aggregator;
+import io.tributary.common.algorithm.Counted;
+import io.tributary.common.algorithm.FoldCounts;
+import io.tributary.common.algorithm.FoldInput;
+import io.tributary.common.algorithm.NormClippedMean;
+import io.tributary.common.algorithm.UnweightedMean;
+import io.tributary.common.algorithm.UpdateReader;
+import io.tributary.common.algorithm.UpdateTiles;
+import io.tributary.common.algorithm.WeightedMean;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Digest;
+import io.tributary.coordinator.job.ModelReference;
+import io.tributary.coordinator.job.RemoteSum;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+
+/**
+ * The driver's side of a simulation on a cluster. Coordinator and clients stay here and decide all
+ * that they decide without one. When the first task's result is due, all open tasks go to the
+ * cluster at once. Only reports and one sum a round come back. Confined to the thread of virtual
+ * time.
+ */
+final class ClusterDriver implements RemoteSum {
+  private final Cluster cluster;
+  private final JobSpec job;
+  private final SimulationListener audience;
+  private final List<SiteName> names;
+  private final List<LocalPlan> plans;
+  private final Set<Integer> open = new TreeSet<>();
+  private final Map<Integer, ClusterNode.Report> reports = new HashMap<>(); // of the phase
+  private int round = -1;
+  private boolean train;
+  private long trainingNanos;
+
+  /** Refuses what only one machine can simulate. */
+  static void requireFit(SimulationOptions options) {
+    Aggregator rule = options.job().aggregator();
+    String why = null;
+    if (!(rule instanceof WeightedMean
+        || rule instanceof UnweightedMean
+        || rule instanceof NormClippedMean)) {
+      why =
+          "the rule "
+              + rule.name()
+              + " needs single updates side by side, and a cluster only adds them: use one of the"
+              + " three means";
+    } else if (options.job().protectsRecords()) {
+      why =
+          "a cluster trains a lost update again, and the secret noise of privacy.protect record"
+              + " would then differ: leave it out";
+    } else if (options.masks() || options.attack().sites() > 0) {
+      why =
+          "a cluster plays neither masks nor attackers: leave out --masks (the model is the same)";
+    }
+    if (why != null) {
+      throw UserErrorException.usage(why + ", or simulate without a cluster");
+    }
+  }
+
+  ClusterDriver(
+      Cluster cluster,
+      JobSpec job,
+      SortedMap<SiteName, LocalPlan> plans,
+      SimulationListener audience) {
+    this.cluster = cluster;
+    this.job = job;
+    this.audience = audience;
+    this.names = List.copyOf(plans.keySet());
+    this.plans = List.copyOf(plans.values());
+  }
+
+  /** A site has taken a task, or has none any more. */
+  void works(SiteName site, boolean works) {
+    int number = Collections.binarySearch(names, site);
+    boolean unusedChanged = works ? open.add(number) : open.remove(number);
+  }
+
+  SharedMemory.Ticket train(TrainingTask task) {
+    ClusterNode.Report report = report(task.site(), task.round(), true, task.weights());
+    return new SharedMemory.Ticket(
+        ByteBuffer.allocate(TICKET_BYTES)
+            .putInt(report.site())
+            .putDouble(report.norm())
+            .put(Digest.fromHex(report.digest()).bytes())
+            .clear(),
+        report.metrics());
+  }
+
+  LocalEvaluation evaluate(SiteName site, EvaluationTask task) {
+    return report(site, task.round(), false, task.weights()).evaluation();
+  }
+
+  private ClusterNode.Report report(SiteName site, int ofRound, boolean training, float[] weights) {
+    int number = Collections.binarySearch(names, site);
+    try {
+      if (ofRound != round || training != train) {
+        begin(ofRound, training, weights);
+      }
+      if (!reports.containsKey(number)) {
+        work(open);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    ClusterNode.Report report = reports.get(number);
+    if (report.refusal() != null) {
+      throw new TaskRefusedException(report.refusal());
+    }
+    return report;
+  }
+
+  private void begin(int ofRound, boolean training, float[] weights) throws IOException {
+    round = ofRound;
+    train = training;
+    reports.clear();
+    cluster.begin(round, weights);
+  }
+
+  private void work(Set<Integer> wanted) throws IOException {
+    List<Integer> sites =
+        wanted.stream()
+            .filter(site -> !reports.containsKey(site))
+            .sorted(
+                Comparator.comparing(
+                    site ->
+                        -(train ? plans.get(site).steps() : plans.get(site).evaluationExamples())))
+            .toList();
+    if (sites.isEmpty()) {
+      return;
+    }
+    long steps = train ? sites.stream().mapToLong(site -> plans.get(site).steps()).sum() : 0;
+    long[] told = {0};
+    for (byte[] json :
+        cluster.work(
+            sites,
+            train,
+            done -> {
+              for (; told[0] < steps * done / sites.size(); told[0]++) {
+                audience.stepDone();
+              }
+            })) {
+      ClusterNode.Report report = ClusterNode.JSON.readValue(json, ClusterNode.Report.class);
+      reports.put(report.site(), report);
+      trainingNanos += report.nanos();
+    }
+  }
+
+  /**
+   * The norms are on the tickets, so the bounds against liars are known before anything is added.
+   */
+  @Override
+  public Sum of(ModelReference base, List<FoldInput> inputs) throws IOException {
+    Map<Digest, ByteBuffer> tickets = new HashMap<>();
+    Map<Digest, Double> norms = new HashMap<>();
+    for (FoldInput input : inputs) {
+      ByteBuffer ticket = ByteBuffer.allocate(TICKET_BYTES);
+      try (UpdateReader reader = input.update().open()) {
+        reader.read(0, ticket);
+      }
+      tickets.put(input.digest(), ticket);
+      norms.put(input.digest(), ticket.getDouble(Integer.BYTES));
+    }
+    FoldCounts counts =
+        UpdateTiles.countsByNorms(job.aggregator(), job.fixedPoint(), inputs, norms);
+    if (round != base.round() + 1 || !train) { // the tickets are of a driver that was killed
+      begin(
+          base.round() + 1,
+          true,
+          FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights()))));
+    }
+    Map<Integer, byte[]> orders = new HashMap<>();
+    long weight = 0;
+    for (FoldInput input : inputs) {
+      ByteBuffer ticket = tickets.get(input.digest());
+      Counted counted = counts.of(input.digest(), input.weight()).orElseThrow();
+      weight += counted.weight();
+      orders.put(
+          ticket.getInt(0),
+          ClusterNode.order(
+              ticket.getInt(0),
+              round,
+              counted,
+              ticket.slice(Integer.BYTES + Double.BYTES, Digest.BYTES)));
+    }
+    work(orders.keySet());
+    long[] sum = cluster.sum(orders);
+    long totalWeight = weight;
+    double unit =
+        Math.scalb(
+            1.0,
+            -(job.masksUpdates() ? job.maskFormat().scaleBits() : job.fixedPoint().scaleBits()));
+    return new Sum(
+        (at, length, into) -> {
+          for (int i = 0; i < length; i++) {
+            into[i] = sum[(int) at + i] * unit / totalWeight;
+          }
+        },
+        counts);
+  }
+
+  long trainingNanos() {
+    return trainingNanos;
+  }
+}

@@ -1,0 +1,280 @@
+package io.tributary.simulation.virtual;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.client.SharedMemory;
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Table;
+import io.tributary.client.train.EvaluationTask;
+import io.tributary.client.train.LocalEvaluation;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.ProgramFile;
+import io.tributary.client.train.TaskControl;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.TrainingTask;
+import io.tributary.common.algorithm.Counted;
+import io.tributary.common.algorithm.FixedPointSum;
+import io.tributary.common.algorithm.UpdateTiles;
+import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Digest;
+import io.tributary.training.network.NetworkKind;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ExecutionException;
+import java.util.function.LongSupplier;
+
+/**
+ * An executor's side of a simulation on a cluster. It deals the data as the driver does, so that
+ * any executor can take any site, and keeps one training engine for each task that runs at a time.
+ */
+public final class ClusterNode implements Cluster.Node {
+  static final ObjectMapper JSON = new ObjectMapper();
+  private static final int MAX_RECIPE_BYTES = 1 << 30;
+
+  /** A recipe is this, and then its texts or a table's files; a network's file comes last. */
+  record Head(
+      String job,
+      String partition,
+      int sites,
+      int threads,
+      List<String> names,
+      String table,
+      String siteColumn,
+      NetworkKind network) {}
+
+  /** How a site's work ended; one of refusal, digest and evaluation is there. */
+  record Report(
+      int site,
+      long nanos,
+      String refusal,
+      String digest,
+      double norm,
+      Map<String, Double> metrics,
+      LocalEvaluation evaluation) {}
+
+  private final JobSpec job;
+  private final int threads;
+  private final List<SiteName> names;
+  private final List<SimulatedData.Site> sites;
+  private final Deque<WorkerPool> idle =
+      new ConcurrentLinkedDeque<>(); // engines belong to threads, and Spark's come and go
+
+  /** All that a node needs: nodes share no disk with the driver. */
+  static byte[] recipe(SimulationOptions options) throws IOException {
+    List<SourceText> files = new ArrayList<>();
+    SimulatedData.TableRows rows =
+        options.data() instanceof SimulatedData.TableRows table ? table : null;
+    String source = null;
+    if (rows == null) {
+      files.addAll(((SimulatedData.Texts) options.data()).texts());
+    } else {
+      Path path = Path.of(rows.table().source().path()).toAbsolutePath().normalize();
+      for (Path file : DataFiles.at(path)) {
+        files.add(
+            new SourceText(
+                "data/" + path.getParent().relativize(file),
+                BoundedFile.read(file, MAX_RECIPE_BYTES)));
+      }
+      if (rows.network() != null) {
+        files.add(
+            new SourceText(
+                "network/" + rows.network().path().getFileName(),
+                Files.readAllBytes(rows.network().path())));
+      }
+      source =
+          ConfigReader.toYaml(
+              Kinds.with(rows.table().source(), "path", "data/" + path.getFileName()));
+    }
+    files.add(
+        0,
+        new SourceText(
+            "",
+            JSON.writeValueAsBytes(
+                new Head(
+                    new String(options.job().toJson(), StandardCharsets.UTF_8),
+                    options.partition().toString(),
+                    options.sites(),
+                    options.threadsPerWorker(),
+                    files.stream().map(SourceText::name).toList(),
+                    source,
+                    rows == null ? null : rows.siteColumn(),
+                    rows == null || rows.network() == null ? null : rows.kind()))));
+    long bytes = files.stream().mapToLong(file -> Integer.BYTES + file.bytes().length).sum();
+    if (bytes > MAX_RECIPE_BYTES) {
+      throw UserErrorException.usage(
+          "--data has %d bytes but a cluster takes %d: name less"
+              .formatted(bytes, MAX_RECIPE_BYTES));
+    }
+    ByteBuffer recipe = ByteBuffer.allocate((int) bytes);
+    files.forEach(file -> recipe.putInt(file.bytes().length).put(file.bytes()));
+    return recipe.array();
+  }
+
+  private static byte[] next(ByteBuffer recipe) {
+    byte[] bytes = new byte[recipe.getInt()];
+    recipe.get(bytes);
+    return bytes;
+  }
+
+  /**
+   * Deals the data of a recipe.
+   *
+   * @param scratch an empty directory that the cluster deletes
+   */
+  public ClusterNode(byte[] recipe, Path scratch) throws IOException {
+    ByteBuffer parts = ByteBuffer.wrap(recipe);
+    Head head = JSON.readValue(next(parts), Head.class);
+    SimulatedData data;
+    if (head.table() == null) {
+      data =
+          new SimulatedData.Texts(
+              head.names().stream().map(name -> new SourceText(name, next(parts))).toList());
+    } else {
+      Path last = null;
+      for (String name : head.names()) {
+        Files.createDirectories(scratch.resolve(name).getParent());
+        last = Files.write(scratch.resolve(name), next(parts));
+      }
+      DataSource source =
+          ConfigReader.readYamlText(
+              head.table().getBytes(StandardCharsets.UTF_8),
+              DataSource.class,
+              "the driver's table");
+      data =
+          new SimulatedData.TableRows(
+              Table.read(
+                  Kinds.with(source, "path", scratch.resolve(source.path()).toString()),
+                  DataLimits.standard()),
+              head.siteColumn(),
+              head.network() == null ? null : ProgramFile.of(last),
+              head.network());
+    }
+    this.job = JobSpec.fromJson(head.job().getBytes(StandardCharsets.UTF_8));
+    this.threads = head.threads();
+    SortedMap<SiteName, SimulatedData.Site> dealt =
+        data.deal(job, Partition.parse(head.partition()), head.sites(), threads);
+    this.names = List.copyOf(dealt.keySet());
+    this.sites = List.copyOf(dealt.values());
+  }
+
+  @Override
+  public byte[][] work(int site, int round, boolean train, float[] weights)
+      throws IOException, InterruptedException {
+    WorkerPool worker =
+        Objects.requireNonNullElseGet(idle.poll(), () -> new WorkerPool(1, threads, 0));
+    WorkerPool.Piece<byte[][]> piece =
+        worker.submit(
+            0,
+            1,
+            0,
+            true,
+            control ->
+                work(
+                    worker.train(sites.get(site).trainer()), site, round, train, weights, control));
+    try {
+      return piece.take();
+    } catch (InterruptedException e) {
+      piece.cancel();
+      throw e;
+    } catch (ExecutionException e) {
+      // Without its cause: the driver's Spark does not know our classes.
+      throw new IOException(
+          "site " + names.get(site) + " failed in round " + round + ": " + e.getCause());
+    } finally {
+      idle.push(worker);
+    }
+  }
+
+  private byte[][] work(
+      LocalTrainer trainer,
+      int site,
+      int round,
+      boolean train,
+      float[] weights,
+      TaskControl control)
+      throws IOException {
+    long began = System.nanoTime();
+    byte[] kept = {};
+    Report report;
+    try {
+      if (train) {
+        LocalUpdate update =
+            trainer.train(new TrainingTask(job, round, names.get(site), weights), control);
+        long nanos = System.nanoTime() - began;
+        float[] values = SharedMemory.prepare(job, update);
+        kept = FloatFile.bytes(values).array();
+        report =
+            new Report(
+                site,
+                nanos,
+                null,
+                Sha256.hex(kept),
+                UpdateTiles.norm(values),
+                update.metrics(),
+                null);
+      } else {
+        LocalEvaluation evaluation =
+            trainer.evaluate(new EvaluationTask(job, round, weights), control);
+        report = new Report(site, System.nanoTime() - began, null, null, 0, null, evaluation);
+      }
+    } catch (TaskRefusedException e) {
+      report = new Report(site, 0, e.getMessage(), null, 0, null, null);
+    }
+    return new byte[][] {JSON.writeValueAsBytes(report), kept};
+  }
+
+  /** Says for how much an update counts, and which one its ticket has promised. */
+  static byte[] order(int site, int round, Counted counted, ByteBuffer digest) {
+    return ByteBuffer.allocate(2 * Integer.BYTES + Long.BYTES + Double.BYTES + Digest.BYTES)
+        .putInt(site)
+        .putInt(round)
+        .putLong(counted.weight())
+        .putDouble(counted.factor())
+        .put(digest)
+        .array();
+  }
+
+  @Override
+  public long[] add(long[] before, byte[] update, byte[] order) {
+    ByteBuffer read = ByteBuffer.wrap(order);
+    SiteName site = names.get(read.getInt());
+    int round = read.getInt();
+    long weight = read.getLong();
+    double factor = read.getDouble();
+    if (!read.equals(ByteBuffer.wrap(Digest.sha256(update).bytes()))) {
+      throw new IllegalStateException(
+          "site %s was trained twice in round %d and gave other bits: use executors with one kind of processor"
+              .formatted(site, round));
+    }
+    float[] values = FloatFile.values(ByteBuffer.wrap(update));
+    long[] sum = before == null ? new long[values.length] : before;
+    if (job.masksUpdates()) {
+      LongSupplier counted =
+          job.maskFormat().count(values, weight, job.seed(), site.value(), round);
+      Arrays.setAll(sum, i -> sum[i] + counted.getAsLong());
+    } else {
+      FixedPointSum.into(job.fixedPoint(), sum).addScaled(values, weight, factor);
+    }
+    return sum;
+  }
+}

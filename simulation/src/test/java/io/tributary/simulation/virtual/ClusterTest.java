@@ -1,0 +1,158 @@
+package io.tributary.simulation.virtual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Table;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Driver and node without Spark between them: {@code SparkIT} of {@code simulation/spark} has the
+ * real one.
+ */
+class ClusterTest {
+  @TempDir Path directory;
+
+  /** Keeps nothing, as if every executor were lost before every sum. */
+  private final class Forgetful implements Cluster {
+    private Node node;
+    private int round;
+    private float[] weights;
+    private int failingRound;
+    private byte otherBits;
+
+    @Override
+    public String address() {
+      return "here";
+    }
+
+    @Override
+    public int slots() {
+      return 1;
+    }
+
+    @Override
+    public void open(byte[] recipe) throws IOException {
+      node = new ClusterNode(recipe, Files.createTempDirectory(directory, "node"));
+    }
+
+    @Override
+    public void begin(int next, float[] model) {
+      round = next;
+      weights = model;
+    }
+
+    private byte[][] done(int site, boolean train) {
+      try {
+        return node.work(site, round, train, weights);
+      } catch (IOException | InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    }
+
+    @Override
+    public List<byte[]> work(List<Integer> sites, boolean train, IntConsumer progress) {
+      return sites.stream().map(site -> done(site, train)[0]).toList();
+    }
+
+    @Override
+    public long[] sum(Map<Integer, byte[]> orders) throws IOException {
+      if (round == failingRound) {
+        throw new IOException("the cluster is gone");
+      }
+      long[] sum = null;
+      for (var order : orders.entrySet()) {
+        byte[] update = done(order.getKey(), true)[1];
+        update[0] ^= otherBits;
+        try {
+          sum = node.add(sum, update, order.getValue());
+        } catch (IllegalStateException e) {
+          throw new IOException(e.getMessage(), e);
+        }
+      }
+      return sum;
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  private SimulationResult run(String more, String out, Cluster cluster) throws IOException {
+    JobSpec job =
+        JobSpec.fromYaml(
+            Files.readString(Path.of("../examples/patients/job.yaml"))
+                    .replace("rounds: 15", "rounds: 3")
+                    .replace("cohort: 2", "cohort: 4, quorum: 3, over-selection: 1.25")
+                + more);
+    Table table =
+        Table.read(DataSource.of("../examples/patients/north.csv"), DataLimits.standard());
+    return Simulation.run(
+        new SimulationOptions(
+            job,
+            new SimulatedData.TableRows(table, null, null, null),
+            "north",
+            6,
+            Partition.parse("dirichlet:2"),
+            0.2,
+            1,
+            1,
+            directory.resolve(out),
+            Attack.NONE),
+        SimulationListener.SILENT,
+        Optional.ofNullable(cluster));
+  }
+
+  @Test
+  void everyMeanGivesTheModelOfOneMachine() throws IOException {
+    Set<String> digests = new HashSet<>();
+    for (String more :
+        List.of(
+            "aggregation: {max-norm-ratio: 1}",
+            "aggregation: {rule: norm-clipped-mean, clipping-norm: 0.1}\n"
+                + "update: {encoding: float16}",
+            "aggregation: {rule: unweighted-mean}\nprivacy: {masked: true}")) {
+      SimulationResult here = run(more, "here" + digests.size(), null);
+      SimulationResult there = run(more, "there" + digests.size(), new Forgetful());
+      assertThat(there.isCompleted()).as(there.reason()).isTrue();
+      assertThat(there.modelDigest()).isEqualTo(here.modelDigest());
+      assertThat(there.finalLoss()).isEqualTo(here.finalLoss());
+      assertThat(digests.add(here.modelDigest())).isTrue();
+    }
+  }
+
+  @Test
+  void aNewDriverFoldsTheTicketsOfTheLastButNeverOtherBits() throws IOException {
+    Forgetful cluster = new Forgetful();
+    cluster.failingRound = 2;
+    assertThatThrownBy(() -> run("", "out", cluster))
+        .isInstanceOf(UserErrorException.class)
+        .hasMessageContaining("the cluster is gone");
+    cluster.failingRound = 0;
+    cluster.otherBits = 1;
+    assertThatThrownBy(() -> run("", "out", cluster)).hasMessageContaining("gave other bits");
+    assertThatThrownBy(() -> run("", "out", null)).hasMessageContaining("--cluster is absent");
+    assertThat(run("", "out", new Forgetful()).modelDigest())
+        .isEqualTo(run("", "calm", null).modelDigest());
+  }
+
+  @Test
+  void whatNeedsSingleUpdatesIsRefusedBeforeAnythingIsWritten() {
+    assertThatThrownBy(() -> run("aggregation: {rule: median}", "out", new Forgetful()))
+        .hasMessageContaining("median needs single updates");
+    assertThat(directory).isEmptyDirectory();
+  }
+}
