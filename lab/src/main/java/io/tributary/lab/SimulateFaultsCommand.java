@@ -14,14 +14,15 @@ import picocli.CommandLine.Option;
       "Play a small federation under faults, without sockets, threads and disks: the real"
           + " coordinator and the real sites under a fake clock, network and disk, and every"
           + " promise of docs/durability.md checked after every event.",
-      "A seed gives the same crashes, power cuts, partitions and interleavings on every machine."
+      "A seed gives the same crashes, power cuts, partitions and interleavings on every machine.",
+      "Negative seeds play masked jobs."
     },
     footer = {
       "",
       "Examples: one schedule, with its trace; and many, until one breaks a promise:",
       "  tributary simulate-faults --seed 4711",
       "  tributary simulate-faults --schedules 10000",
-      "  tributary simulate-faults --schedules 10000 --first 50000"
+      "  tributary simulate-faults --schedules 10000 --first -10000"
     })
 final class SimulateFaultsCommand extends Verb {
   private static final long MAX_SCHEDULES = 100_000_000;

@@ -9,8 +9,6 @@ import io.tributary.common.algorithm.ModelAggregator;
 import io.tributary.common.algorithm.UpdateReader;
 import io.tributary.common.privacy.SecretStream;
 import java.io.IOException;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -31,8 +29,12 @@ import java.util.stream.Collectors;
 public final class MaskedSum implements ModelAggregator.Aggregate {
   private static final int TILE_VALUES = 16 * Ring.N;
   private static final int UNUSED_BITS = Long.SIZE - Byte.SIZE * MaskFormat.VALUE_BYTES;
-  private static final VarHandle WORDS =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+  private static final ThreadLocal<ByteBuffer> BUFFERS =
+      ThreadLocal.withInitial(
+          () ->
+              ByteBuffer.allocateDirect(TILE_VALUES * MaskFormat.VALUE_BYTES + Long.BYTES)
+                  .order(ByteOrder.LITTLE_ENDIAN));
 
   private final MaskedRound round;
   private final MaskFormat format;
@@ -42,7 +44,7 @@ public final class MaskedSum implements ModelAggregator.Aggregate {
   private final Map<Integer, long[]> corrections = new HashMap<>();
   private final SortedMap<Integer, long[]> shares = new TreeMap<>();
   private final long[] tile;
-  private final byte[] bytes;
+
   private long tileAt = -1;
   private long[] head; // the first polynomial's values, added and still masked
   private long[] key; // prepared
@@ -63,7 +65,6 @@ public final class MaskedSum implements ModelAggregator.Aggregate {
     this.totalWeight =
         uploads.stream().mapToLong(each -> Math.min(each.weight(), format.maxWeight())).sum();
     this.tile = new long[Math.min(TILE_VALUES, values)];
-    this.bytes = new byte[tile.length * MaskFormat.VALUE_BYTES + Long.BYTES];
   }
 
   /** Reads all that {@link #answered} needs; returns each upload's nonce. */
@@ -149,18 +150,21 @@ public final class MaskedSum implements ModelAggregator.Aggregate {
 
   private void add(long at, int length, long[] sums) throws IOException {
     Arrays.fill(sums, 0);
-    long kept = round == null ? -1 : -1L >>> UNUSED_BITS; // only numbers without masks have a sign
+    ByteBuffer bytes = BUFFERS.get();
     for (FoldInput upload : uploads) {
       try (UpdateReader reader = upload.update().open()) {
-        reader.read(
-            at * MaskFormat.VALUE_BYTES,
-            ByteBuffer.wrap(bytes, 0, length * MaskFormat.VALUE_BYTES));
+        reader.read(at * MaskFormat.VALUE_BYTES, bytes.slice(0, length * MaskFormat.VALUE_BYTES));
       }
-      for (int i = 0; i < length; i++) {
-        sums[i] +=
-            (((long) WORDS.get(bytes, i * MaskFormat.VALUE_BYTES) << UNUSED_BITS) >> UNUSED_BITS)
-                & kept;
-      }
+      add(bytes, length, sums);
+    }
+    if (round == null) { // numbers without masks have a sign, and their sum fits 40 bits
+      Arrays.setAll(sums, i -> (sums[i] << UNUSED_BITS) >> UNUSED_BITS);
+    }
+  }
+
+  private static void add(ByteBuffer bytes, int length, long[] sums) {
+    for (int i = 0, at = 0; i < length; i++, at += MaskFormat.VALUE_BYTES) {
+      sums[i] += bytes.getLong(at) & (-1L >>> UNUSED_BITS);
     }
   }
 

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -208,7 +209,9 @@ final class RoundHistory {
     if (tasks.isEmpty()) {
       return List.of();
     }
-    List<UploadRow> uploads = context.ledger().uploads(context.runId(), round);
+    Map<SiteName, List<UploadRow>> uploads =
+        context.ledger().uploads(context.runId(), round).stream()
+            .collect(Collectors.groupingBy(UploadRow::site));
     List<RoundRecord.Site> sites = new ArrayList<>();
     tasks.forEach(
         (name, task) -> {
@@ -223,7 +226,10 @@ final class RoundHistory {
                   receipt.map(UpdateReceipt::weight).orElse(null),
                   receipt.map(UpdateReceipt::updateDigest).orElse(null),
                   receipt
-                      .flatMap(known -> AttemptRows.upload(name, task.attempt(), uploads))
+                      .flatMap(
+                          known ->
+                              AttemptRows.upload(
+                                  name, task.attempt(), uploads.getOrDefault(name, List.of())))
                       .map(upload -> new TreeMap<>(upload.metrics()))
                       .orElse(null)));
         });

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.lab.faults.Violation.Promise;
@@ -46,6 +47,9 @@ final class ClientInvariants {
       // Of two processes with one certificate and noise, one holds an update that never counts, and
       // offers it again and again.
       return Optional.empty();
+    }
+    if (run.state() == JobState.COMPLETED && site.disk.names("/home/masks").contains(run.runId())) {
+      return Optional.of("still has the run's key");
     }
     List<String> outbox = site.disk.names("/home/outbox");
     if (outbox.contains("entry")) { // without one, what is there is deleted at the next start

@@ -101,6 +101,9 @@ final class LogInvariants {
 
   private void checkRound(JobRow run, LogEntry entry) {
     int round = entry.sequence();
+    require(
+        entry.opened().isPresent() == world.masks.isPresent(),
+        "the entry's opening is not the job's");
     Map<String, SiteName> names = names(run);
     SortedMap<SiteName, float[]> deltas = new TreeMap<>();
     Map<SiteName, UploadRow> rows = new HashMap<>();
@@ -208,6 +211,7 @@ final class LogInvariants {
     require(
         world.rows.log(run.runId(), 0, checked + 1).size() == checked,
         "the log goes on after the head");
+    require(!run.reason().contains("job clone"), "an honest round was not opened: " + run.reason());
     boolean complete = last == run.spec().rounds();
     if (complete != (run.state() == JobState.COMPLETED)) {
       throw new Violation(

@@ -7,6 +7,7 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Manifest;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.stream.IntStream;
 
 /**
  * Knows what every site has trained, and computes the model of any set of participants naively:
@@ -51,7 +53,7 @@ final class ReferenceModel implements FakeTrainer.Audience {
     for (Trained candidate : trained.getOrDefault(site, List.of())) {
       if (candidate.round() == round
           && Arrays.equals(candidate.base(), base)
-          && digestOf(candidate.delta()).equals(digest)) {
+          && (job.masksUpdates() || digestOf(candidate.delta()).equals(digest))) {
         return Optional.of(candidate.delta());
       }
     }
@@ -93,7 +95,7 @@ final class ReferenceModel implements FakeTrainer.Audience {
    */
   Model next(
       Model base, int round, SortedMap<SiteName, float[]> deltas, Map<SiteName, Double> factors) {
-    double[] mean = mean(base.weights().length, deltas, factors);
+    double[] mean = mean(base.weights().length, round, deltas, factors);
     ServerRules rules = job.server();
     double rate = rules.learningRate(round, job.rounds());
     float[] weights = base.weights().clone();
@@ -120,7 +122,16 @@ final class ReferenceModel implements FakeTrainer.Audience {
 
   /** Σ weight · delta / Σ weight, as the fixed point of design.md says. */
   private double[] mean(
-      int values, SortedMap<SiteName, float[]> deltas, Map<SiteName, Double> factors) {
+      int values, int round, SortedMap<SiteName, float[]> deltas, Map<SiteName, Double> factors) {
+    if (job.masksUpdates()) {
+      List<long[]> all =
+          deltas.keySet().stream().map(site -> counted(site, round, deltas.get(site))).toList();
+      double unit = 1 / maskScale();
+      long weight = sum(deltas.keySet(), Long.MAX_VALUE);
+      return IntStream.range(0, values)
+          .mapToDouble(i -> all.stream().mapToLong(each -> each[i]).sum() * unit / weight)
+          .toArray();
+    }
     double scale = Math.pow(2, job.fixedPoint().scaleBits());
     long most = mostWeight(deltas.keySet());
     long totalWeight = sum(deltas.keySet(), most);
@@ -160,7 +171,7 @@ final class ReferenceModel implements FakeTrainer.Audience {
   }
 
   private boolean isBounded() {
-    return job.round().cohort() >= 4;
+    return job.round().cohort() >= 4 && !job.masksUpdates();
   }
 
   private static double norm(float[] delta) {
@@ -183,5 +194,28 @@ final class ReferenceModel implements FakeTrainer.Audience {
   /** Mixes values into one, for fingerprints. */
   static long mix(long before, long value) {
     return CounterRandom.deriveSeed(before, value);
+  }
+
+  /** The whole numbers of a masked update, by the formula of docs/protocol.md. */
+  long[] counted(SiteName site, int round, float[] delta) {
+    CounterRandom dice =
+        new CounterRandom(
+            CounterRandom.deriveSeed(job.seed(), CounterRandom.streamOf(site.value()), round),
+            "mask rounding");
+    double factor = FakeTrainer.weight(site) * maskScale();
+    return IntStream.range(0, delta.length)
+        .mapToLong(i -> (long) Math.floor(delta[i] * factor + dice.nextDouble()))
+        .toArray();
+  }
+
+  private double maskScale() {
+    long sites = job.round().selectedSites();
+    return Math.pow(
+        2,
+        48
+            - BigInteger.valueOf(1152 * sites).bitLength()
+            - BigInteger.valueOf(
+                    (long) (sites * job.update().maxWeight() * job.update().maxAbs()) - 1)
+                .bitLength());
   }
 }

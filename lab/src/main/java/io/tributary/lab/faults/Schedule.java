@@ -4,8 +4,10 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.Yogi;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
@@ -16,8 +18,10 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * A small federation, its job, and what goes wrong, all drawn from a seed: the scenario of one
@@ -53,7 +57,15 @@ public record Schedule(
   private static final ModelSpec MODEL = new ModelSpec(null, 256, 2, 1, 1, 2, 4);
 
   /** Moments of a coordinator come first. */
-  private static final CrashMoment FIRST_OF_SITE = CrashMoment.MODEL_RECEIVED;
+  private static final CrashMoment FIRST_OF_SITE = CrashMoment.KEY_MADE;
+
+  private static final Set<CrashMoment> OF_MASKS =
+      Set.of(
+          CrashMoment.KEY_MADE,
+          CrashMoment.SET_RECORDED,
+          CrashMoment.COMMITTEE_FOUNDED,
+          CrashMoment.MEMBERS_ASKED,
+          CrashMoment.KEY_OPENED);
 
   /**
    * What the coordinator does with updates on its disk.
@@ -152,14 +164,16 @@ public record Schedule(
     }
 
     Schedule draw() {
-      sites = 2 + least(MAX_SITES - 1, 3);
-      int cohort = 1 + random.nextInt(sites);
+      boolean masked = seed < 0;
+      int fewest = masked ? PrivacyRules.FEWEST_MEMBERS : 1;
+      sites = masked ? fewest + least(MAX_SITES - 2, 2) : 2 + least(MAX_SITES - 1, 3);
+      int cohort = Math.max(fewest, 1 + random.nextInt(sites));
       int asked = cohort + random.nextInt(sites - cohort + 1);
       double overSelection =
           BigDecimal.valueOf(asked)
               .divide(BigDecimal.valueOf(cohort), 4, RoundingMode.DOWN)
               .doubleValue();
-      int quorum = random.nextInt(3) == 0 ? cohort : 1 + random.nextInt(cohort);
+      int quorum = random.nextInt(3) == 0 ? cohort : Math.max(fewest, 1 + random.nextInt(cohort));
       RoundRules rules =
           new RoundRules(
               cohort,
@@ -175,8 +189,24 @@ public record Schedule(
               null);
       int rounds = 1 + least(MAX_ROUNDS, 3);
       JobSpec job = job(1 + random.nextInt(4), rounds, rules).withServer(server());
-      boolean noisy = random.nextInt(4) == 0;
-      boolean twin = random.nextInt(8) == 0;
+      if (masked) {
+        List<String> named =
+            IntStream.rangeClosed(1, random.nextInt(fewest, sites + 1))
+                .mapToObj(i -> Schedule.site(i).value())
+                .toList();
+        job =
+            Kinds.with(
+                    job,
+                    "privacy",
+                    new PrivacyRules(null, null, null, true, random.nextInt(4) == 0 ? null : named))
+                .with(
+                    job.seed(),
+                    rounds,
+                    Kinds.with(rules, "opening-millis", random.nextBoolean() ? 5_000L : null));
+      }
+      // Under a mask the reference could not tell which of two different updates was folded.
+      boolean noisy = !masked && random.nextInt(4) == 0;
+      boolean twin = !masked && random.nextInt(8) == 0;
       int unusedDraw = random.nextInt(6); // so that old seeds mean what they did
       Keeping keeping = new Keeping(random.nextInt(6) == 0);
       long horizon = 5_000 + random.nextLong(LONGEST_FAULTS_MILLIS / 2);
@@ -265,8 +295,10 @@ public record Schedule(
 
     private CrashMoment moment(int host) {
       List<CrashMoment> moments = new ArrayList<>();
+      boolean ofMasks = seed < 0 && random.nextBoolean();
       for (CrashMoment moment : CrashMoment.values()) {
         if ((moment.compareTo(FIRST_OF_SITE) < 0) == (host == 0)
+            && OF_MASKS.contains(moment) == ofMasks
             && moment != CrashMoment.SPEND_RECORDED) { // these jobs are not private
           moments.add(moment);
         }

@@ -46,11 +46,17 @@ final class SimulatedClient extends SimulatedHost {
         new ClientPorts(
             life.thread(),
             life::later,
-            listener -> world.network.dial(life, site, loop, listener),
+            listener ->
+                world.network.dial(
+                    life,
+                    site,
+                    loop,
+                    world.masks.map(masks -> masks.watching(name, listener)).orElse(listener)),
             new FakeTaskExecutor(life, this::durationMillis),
             clock,
             world.notary,
-            crashPoint(life));
+            crashPoint(life),
+            world.masks.map(masks -> masks.ports(this, home)));
     SiteSetup setup =
         new SiteSetup(
             site,
@@ -61,7 +67,18 @@ final class SimulatedClient extends SimulatedHost {
             SESSION,
             false,
             world.schedule.seed());
-    core = ClientCore.open(setup, new FakeTrainer(site, noise, world.oracle), home, ports);
+    core =
+        ClientCore.open(
+            setup,
+            new FakeTrainer(
+                site,
+                noise,
+                (own, round, base, delta) -> {
+                  world.oracle.trained(own, round, base, delta);
+                  world.masks.ifPresent(masks -> masks.trained(own, round, delta));
+                }),
+            home,
+            ports);
     var unused =
         core.ending()
             .thenAccept(

@@ -1,7 +1,9 @@
 package io.tributary.lab.faults;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.masks.SiteVerifier;
 import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.wire.WireListener;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
@@ -15,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -71,11 +74,18 @@ final class SimulatedCoordinator extends SimulatedHost {
                 clock,
                 world.notary,
                 crashPoint(life),
-                new SplittableRandom(world.events.random().nextLong())));
+                new SplittableRandom(world.events.random().nextLong()),
+                world.masks.map(SiteVerifier.class::cast),
+                Optional.empty()));
     core = started;
     var unusedFailure = started.failed().thenAccept(cause -> failed(life, unwrapped(cause)));
     started.start();
-    world.network.listen(life, peer -> started.listener(((PeerIdentity.Site) peer).name()));
+    world.network.listen(
+        life,
+        peer -> {
+          WireListener listener = started.listener(((PeerIdentity.Site) peer).name());
+          return world.masks.map(masks -> masks.watching(name, listener)).orElse(listener);
+        });
     if (world.rows.jobs().isEmpty()) {
       var unused =
           started

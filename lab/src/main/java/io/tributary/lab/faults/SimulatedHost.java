@@ -219,6 +219,10 @@ abstract class SimulatedHost {
     public void after(Operation operation, Object path) {
       if (operation.changes()) {
         world.diskChanged();
+        if (world.masks.isPresent()
+            && (operation == Operation.FORCE || path.toString().contains("/outbox/"))) {
+          disk.content(path.toString()).ifPresent(bytes -> world.masks.get().scan(bytes, path));
+        }
         world.trace(() -> life + " " + operation + " " + path);
         dieAt(changes, true);
       }

@@ -59,6 +59,7 @@ public final class Simulation {
   final FakeReceiptSigner notary = new FakeReceiptSigner();
   final ReferenceModel oracle;
   final Ledger rows;
+  final Optional<MaskInvariants> masks;
   private final Trace trace;
   private final SimulatedCoordinator coordinator;
   private final List<SimulatedClient> sites = new ArrayList<>();
@@ -71,6 +72,8 @@ public final class Simulation {
   private Simulation(Schedule schedule, Build build, int traceLines) {
     this.schedule = schedule;
     this.build = build;
+    this.masks =
+        schedule.job().masksUpdates() ? Optional.of(new MaskInvariants(this)) : Optional.empty();
     this.trace = new Trace(traceLines);
     this.events = new EventQueue(new SplittableRandom(~schedule.seed()));
     this.network = new FakeNetwork(events, LIMITS, new Watch());
@@ -117,6 +120,7 @@ public final class Simulation {
     try {
       long calmAt = schedule.calmAfterMillis();
       events.schedule(calmAt, this::calm);
+      masks.ifPresent(any -> resumeNowAndThen());
       long end = calmAt + schedule.job().rounds() * ROUND_BOUND_MILLIS;
       while (!(calm && ended())) {
         fingerprint = step(fingerprint);
@@ -237,6 +241,12 @@ public final class Simulation {
     }
   }
 
+  /** A round whose members are away is set aside until its operator resumes it. */
+  private void resumeNowAndThen() {
+    resume();
+    events.after(5 * RESUME_AGAIN_MILLIS, this::resumeNowAndThen);
+  }
+
   private String name() {
     return schedule.job().name();
   }
@@ -328,7 +338,16 @@ public final class Simulation {
 
     @Override
     public void sent(SiteName site, Way way, Envelope message) {
-      if (way == Way.DOWN) {
+      if (way == Way.UP) {
+        masks.ifPresent(
+            each ->
+                each.said(
+                    sites.stream()
+                        .filter(client -> client.site.equals(site))
+                        .findFirst()
+                        .orElseThrow(),
+                    message));
+      } else {
         try {
           promises.told(site, message);
         } catch (Violation broken) {

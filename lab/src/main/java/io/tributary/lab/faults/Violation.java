@@ -32,6 +32,14 @@ public final class Violation extends RuntimeException {
     KEPT_FOR_REPLAY,
     /** Every buffer is released. */
     BUFFERS_RELEASED,
+    /** No member signs or answers for two sets of a round. */
+    ONE_SET,
+    /** A member's record of a set is durable before it signs or answers. */
+    SET_IS_DURABLE,
+    /** A member answers only for a set that t members have signed. */
+    SET_IS_AGREED,
+    /** No value of a masked job's update is on the network, in an outbox or in a forced file. */
+    NOTHING_PLAIN,
     /** A process that was killed starts again. */
     STARTS_AGAIN,
     /** Nothing throws what it should not. */

@@ -10,8 +10,20 @@ import io.tributary.lab.faults.BrokenBuilds.SkipsTheFsyncOfModelDirectories;
 import io.tributary.lab.faults.BrokenBuilds.SkipsTheFsyncOfOptimizerStates;
 import io.tributary.lab.faults.BrokenBuilds.SkipsTheFsyncOfSpools;
 import io.tributary.lab.faults.Violation.Promise;
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The promises bite: each mistake is found within {@value #SCHEDULES} schedules, and by the promise
@@ -69,5 +81,84 @@ class MutationTest {
   @Test
   void aSkippedFsyncOfTheModelDirectoryIsFound() {
     assertBreaks(Promise.HEAD_EXISTS, new SkipsTheFsyncOfModelDirectories());
+  }
+
+  /** Finds the first masked schedule that breaks a promise. It is loaded beside a changed class. */
+  public static final class Search implements Function<String, Long> {
+    @Override
+    public Long apply(String promise) {
+      return LongStream.rangeClosed(1, SCHEDULES)
+          .map(n -> -n)
+          .filter(
+              seed ->
+                  Simulation.run(seed)
+                      .violation()
+                      .filter(broken -> broken.promise().name().equals(promise))
+                      .isPresent())
+          .findFirst()
+          .orElse(0);
+    }
+  }
+
+  /** Compiles a class of the client with one change in its source. */
+  @SuppressWarnings("unchecked") // a Search of another class loader
+  private static void assertChangeBreaks(
+      Promise promise, Path scratch, String type, String pattern, String defect) throws Exception {
+    String sound =
+        Files.readString(Path.of("../client/src/main/java/io/tributary/client", type + ".java"));
+    assertThat(sound).containsPattern(pattern);
+    Path classes = Files.createTempDirectory(scratch, type);
+    Path source =
+        Files.writeString(classes.resolve(type + ".java"), sound.replaceFirst(pattern, defect));
+    String path = System.getProperty("java.class.path");
+    assertThat(
+            ToolProvider.getSystemJavaCompiler()
+                .run(
+                    null,
+                    null,
+                    null,
+                    "-proc:none",
+                    "-encoding",
+                    "UTF-8",
+                    "-cp",
+                    path,
+                    "-d",
+                    classes.toString(),
+                    source.toString()))
+        .isZero();
+    List<URL> urls = new ArrayList<>();
+    for (String each : (classes + File.pathSeparator + path).split(File.pathSeparator, -1)) {
+      urls.add(Path.of(each).toUri().toURL());
+    }
+    try (URLClassLoader changed =
+        new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      long seed =
+          ((Function<String, Long>)
+                  changed.loadClass(Search.class.getName()).getConstructor().newInstance())
+              .apply(promise.name());
+      assertThat(seed).as("a seed that breaks %s", promise).isNegative();
+      assertThat(Simulation.run(seed).violation()).isEmpty();
+      System.out.println(promise + " is broken by seed " + seed);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void defectsOfMaskedSumsAreFound(@TempDir Path scratch) throws Exception {
+    assertChangeBreaks(Promise.ONE_SET, scratch, "SiteMasks", ">= next.round", "> next.round");
+    assertChangeBreaks(
+        Promise.SET_IS_DURABLE,
+        scratch,
+        "MaskFile",
+        "(entry.bytes\\(\\), end\\);)\\s*file.force\\(true\\);",
+        "$1");
+    assertChangeBreaks(
+        Promise.SET_IS_AGREED, scratch, "SiteMasks", "signed >= members.threshold\\(\\)", "true");
+    assertChangeBreaks(
+        Promise.NOTHING_PLAIN,
+        scratch,
+        "ClientTraining",
+        "masks == null && storage.isSimulated\\(\\)",
+        "true");
   }
 }

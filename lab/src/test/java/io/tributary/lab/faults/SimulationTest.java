@@ -44,6 +44,17 @@ class SimulationTest {
     play(SCHEDULES + 1, 10 * SCHEDULES);
   }
 
+  @Test
+  void everyPromiseIsKeptWithMasks() throws InterruptedException {
+    play(-SCHEDULES / 5, -1);
+  }
+
+  @Test
+  @Tag("slow")
+  void everyPromiseIsKeptWithMasksInTenTimesAsMany() throws InterruptedException {
+    play(-2 * SCHEDULES, -1);
+  }
+
   private static void play(long first, long last) throws InterruptedException {
     AtomicLong next = new AtomicLong(first);
     ConcurrentLinkedQueue<Long> broken = new ConcurrentLinkedQueue<>();
@@ -94,7 +105,7 @@ class SimulationTest {
 
   @Test
   void aSeedGivesTheSameCourseAgain() {
-    for (long seed = 1; seed <= 40; seed++) {
+    for (long seed = -5; seed <= 40; seed++) {
       Outcome once = Simulation.run(seed);
       Outcome again = Simulation.run(Schedule.of(seed), Build.SOUND, 50);
       assertThat(again.fingerprint()).as("seed %d", seed).isEqualTo(once.fingerprint());
@@ -181,7 +192,7 @@ class SimulationTest {
   @Test
   void schedulesHoldEveryKindOfFaultAndEveryMoment() {
     Set<Object> seen = new HashSet<>();
-    for (long seed = 1; seed <= 2_000; seed++) {
+    for (long seed = -500; seed <= 2_000; seed++) {
       for (Fault fault : Schedule.of(seed).faults()) {
         seen.add(fault.getClass());
         if (fault instanceof Fault.Death death) {

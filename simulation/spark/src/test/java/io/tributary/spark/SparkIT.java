@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -170,7 +172,12 @@ class SparkIT {
 
     simulate("faults", submit.formatted(true), "");
     await("faults", " 1  committed");
-    ProcessHandle executor = processes.get("127.0.0.3").children().findFirst().orElseThrow();
+    ProcessHandle executor =
+        processes
+            .get("127.0.0.3")
+            .children()
+            .max(Comparator.comparing(child -> child.info().startInstant().orElse(Instant.MIN)))
+            .orElseThrow();
     int before = log("faults").length();
     signal(
         "STOP",
