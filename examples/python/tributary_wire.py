@@ -14,7 +14,8 @@ import time
 CONTROL, CHUNK = 1, 2  # kinds of frames
 HELLO, WELCOME, REFUSAL, HEARTBEAT, TASK_OFFER, TASK_ANSWER, TASK_PROGRESS, UPLOAD_OFFER = range(1, 9)
 UPLOAD_STATUS, UPLOAD_COMMIT, EVALUATION_REPORT, TASK_OUTCOME, FAREWELL = range(9, 14)  # fields of Envelope
-LAST_FIELD = 15
+LOG_ENTRIES, LOG_REQUEST, OPEN_REQUEST, OPEN_ANSWER, SITE_KEYS = range(14, 19)
+LAST_FIELD = 24
 TRAIN, EVALUATE = 1, 2  # kinds of tasks
 ACCEPTED = 1  # the outcome of a task
 INCOMPATIBLE_VERSION, IDENTITY, REPLACED = 1, 2, 5  # refusals after which connecting again would not help
@@ -25,6 +26,10 @@ RUN_ID = re.compile("[a-z0-9][a-z0-9._-]{0,71}")
 
 class ProtocolError(Exception):
     """The coordinator said what the protocol does not allow: the connection ends, and is made anew."""
+
+
+class Refused(Exception):
+    """This site will not do the task. The reason travels, so it must hold no data."""
 
 
 class Final(Exception):
@@ -61,7 +66,7 @@ class Message:
     """A message that was read; what is not there has its default."""
 
     def __init__(self, data):
-        self._fields, at = {}, 0
+        self._fields, self._repeated, at = {}, [], 0
         while at < len(data):
             tag, at = self._varint(data, at)
             if tag & 7 == 0:
@@ -77,6 +82,7 @@ class Message:
                     raise ProtocolError("a field reaches beyond its message")
                 value, at = bytes(data[at : at + size]), at + size
             self._fields[tag >> 3] = value
+            self._repeated.append((tag, value))
 
     @staticmethod
     def _varint(data, at):
@@ -104,6 +110,9 @@ class Message:
 
     def text(self, field):
         return self.data(field).decode("utf-8", "replace")
+
+    def all(self, field):
+        return [Message(value) for tag, value in self._repeated if tag == field << 3 | 2]
 
     def sub(self, field):
         return Message(self.data(field))
@@ -170,7 +179,7 @@ def tls_context(ca, certificate, key):
 class Wire:
     """One connection: frames within their bounds, and heartbeats while nothing else is sent."""
 
-    def __init__(self, host, port, tls, name, home_id):
+    def __init__(self, host, port, tls, name, home_id, capability=""):
         raw = socket.create_connection((host, port), timeout=WELCOME_SECONDS)
         self._socket = tls.wrap_socket(raw, server_hostname=host)
         if self._socket.selected_alpn_protocol() != "tributary/1":
@@ -180,7 +189,7 @@ class Wire:
         self._beat_seconds, self._idle_seconds = 5.0, float(WELCOME_SECONDS)
         self._max_control, self._max_chunk = MAX_HELLO_BYTES, 0
         self._sent = self._heard = time.monotonic()
-        self.send(HELLO, message(f1=1, f2="wire_site.py 1", f3=name, f5=home_id))
+        self.send(HELLO, message(f1=1, f2="wire_site.py 1", f3=name, f4=capability, f5=home_id))
         kind, welcome = self.receive(WELCOME_SECONDS)
         if kind != WELCOME or welcome.number(1) != 1:
             raise ProtocolError(f"message {kind} instead of a Welcome to version 1")

@@ -22,14 +22,16 @@ import time
 from tributary_wire import ACCEPTED, CHUNK_BYTES, EVALUATE, TRAIN, Final, Manifest, ProtocolError, Wire
 from tributary_wire import EVALUATION_REPORT, FAREWELL, TASK_ANSWER, TASK_OFFER, TASK_OUTCOME, TASK_PROGRESS
 from tributary_wire import UPLOAD_COMMIT, UPLOAD_OFFER, UPLOAD_STATUS
+from tributary_wire import LOG_ENTRIES, LOG_REQUEST, OPEN_ANSWER, OPEN_REQUEST, SITE_KEYS, Refused
 from tributary_wire import bitmap, decoded, encoded, message, tls_context
+
+try:
+    from tributary_masks import Masks
+except ImportError:  # without the package cryptography it does no masked jobs
+    Masks = None
 
 NETWORK = b"slope * x + offset"  # what a job must name, by its SHA-256, for this site to take part
 MAX_EPOCHS, ANSWER_SECONDS = 10000, 120
-
-
-class Refused(Exception):
-    """This site will not do the task. The reason travels, so it must hold no data."""
 
 
 def write_durably(path, data):
@@ -85,9 +87,12 @@ class Job:
             local, update = job["local"], job["update"]
             self.rate, self.epochs = self._rate(local, key[1], job["rounds"]), int(local["epochs"])
             self.max_abs, self.max_weight = float(update["max-abs"]), int(update["max-weight"])
+            self.masked = "masked" in job.get("privacy", {})
             self.norm = float(update.get("clipping-norm", math.inf))
         except (KeyError, TypeError, ValueError, RecursionError, OverflowError, ZeroDivisionError):
             raise Refused("this site takes jobs with model.external and local.epochs only") from None
+        if self.masked and not Masks:
+            raise Refused("this site cannot mask")
         if update.get("encoding", "float32") != "float32":
             raise Refused("this site writes updates in float32 only")
         if program != hashlib.sha256(NETWORK).hexdigest():
@@ -120,6 +125,7 @@ class Site:
             write_durably(identity, os.urandom(16))
         with open(identity, "rb") as file:
             self._home_id = file.read()
+        self._masks = Masks and Masks(options, self.name, write_durably)
         self._wire = self._task = self._held = self._farewell = None
         self._delay = 0.5
 
@@ -127,7 +133,8 @@ class Site:
         """Connects until the end; returns the exit code."""
         while self._farewell is None:
             try:
-                self._wire = Wire(self.options.host, self.options.port, self._tls, self.name, self._home_id)
+                can = "masked-sums/1" if Masks else ""
+                self._wire = Wire(self.options.host, self.options.port, self._tls, self.name, self._home_id, can)
                 try:
                     self._session()
                 finally:
@@ -146,6 +153,8 @@ class Site:
         while self._farewell is None or self._kept_update():  # a farewell may come before a receipt
             is_owed = self._task or self._kept_update()
             number, body = self._wire.receive(ANSWER_SECONDS if is_owed else math.inf)
+            if self._masks:
+                self._as_member(number, body)
             if number == 0 and self._task and body[0] == self._task["key"]:
                 self._model_chunk(*body[1:])
             elif number == TASK_OFFER:
@@ -156,6 +165,26 @@ class Site:
                 self._outcome(decoded(body.sub(1)), body)
             elif number == FAREWELL and self.options.until_farewell:
                 self._farewell = body.number(2) == 1
+
+    def _as_member(self, number, body):
+        try:
+            if number == LOG_ENTRIES:
+                self._masks.logged(body)
+            elif number == SITE_KEYS:
+                for statement in body.all(2):
+                    self._masks.stated(body.text(1), statement)
+            elif number == FAREWELL:
+                self._masks.destroy(body.text(1))
+            elif number == OPEN_REQUEST:
+                key = decoded(body.sub(1))
+                if self._masks.lacks_entry(key):  # the coordinator asks again
+                    self._wire.send(LOG_REQUEST, message(f1=key[0], f2=max(0, key[1] - 1)))
+                else:
+                    self._wire.send(OPEN_ANSWER, message(f1=body.data(1)) + self._masks.answer(key, body))
+        except Refused as reason:
+            print(reason, file=sys.stderr, flush=True)
+            if number == OPEN_REQUEST:
+                self._wire.send(OPEN_ANSWER, message(f1=body.data(1), f6=str(reason)))
 
     # Down: the offer, the model, and what is then done with it.
 
@@ -176,8 +205,10 @@ class Site:
             return self._refuse(key, reason)
         if not update:  # else it was trained before a cut: no model is needed, and its upload goes on
             lacking = {i for i, digest in enumerate(manifest.digests) if self._chunk(digest) is None}
-            self._task = {"key": key, "job": job, "manifest": manifest, "lacking": lacking}
+            self._task = {"key": key, "job": job, "manifest": manifest, "lacking": lacking, "offer": offer}
         accepted = message(f1=bitmap(len(manifest.digests), lacking))
+        if job.masked:
+            accepted += message(f2=self._masks.statement(key[0]))
         self._wire.send(TASK_ANSWER, message(f1=encoded(key), f2=accepted))
         self._go_on_when_complete()
 
@@ -230,8 +261,11 @@ class Site:
             change = [math.inf]
         if not all(abs(value) <= job.max_abs for value in change):  # so written, NaN does not pass
             raise Refused("training diverged: lower local.learning-rate")
-        header = json.dumps({"key": task["key"], "weight": min(len(points), job.max_weight)}).encode()
-        write_durably(self._update, header + b"\n" + struct.pack("<2f", *change))
+        weight, blob, context = min(len(points), job.max_weight), struct.pack("<2f", *change), b""
+        if job.masked:
+            blob, context = self._masks.mask(task["key"], task["offer"], struct.pack("<2f", *line), change, weight)
+        header = json.dumps({"key": task["key"], "weight": weight, "context": context.hex()}).encode()
+        write_durably(self._update, header + b"\n" + blob)
         self._offer_update()
 
     # Up: the update stays on disk until its outcome is known.
@@ -243,13 +277,16 @@ class Site:
         except FileNotFoundError:
             return None
         kept = json.loads(header)
-        return {"key": tuple(kept["key"]), "weight": kept["weight"], "blob": blob}
+        return {**kept, "key": tuple(kept["key"]), "blob": blob}
 
     def _offer_update(self):
         update = self._kept_update()
         if update:
             manifest = Manifest.of(update["blob"]).encoded()
-            self._wire.send(UPLOAD_OFFER, message(f1=encoded(update["key"]), f2=manifest, f3=update["weight"]))
+            offer = message(f1=encoded(update["key"]), f2=manifest, f3=update["weight"])
+            if update.get("context"):
+                offer += message(f5=bytes.fromhex(update["context"]), f6=self._masks.statement(update["key"][0]))
+            self._wire.send(UPLOAD_OFFER, offer)
 
     def _upload(self, key, lacking):
         update = self._kept_update()

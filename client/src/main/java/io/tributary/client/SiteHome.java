@@ -259,6 +259,10 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
       new SpendFile(home).create();
     }
     if (isNewOrOlder(home)) {
+      if (Files.isDirectory(home.resolve("privacy"))) {
+        DurableFiles.syncDirectory(
+            home.resolve("privacy")); // whoever made it may have failed at that
+      }
       DurableFiles.writeOwnerOnly(layout, LAYOUT_VERSION.getBytes(StandardCharsets.UTF_8));
       return;
     }

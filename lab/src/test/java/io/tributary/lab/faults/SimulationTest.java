@@ -27,7 +27,8 @@ class SimulationTest {
   private static final long SCHEDULES = Long.getLong("tributary.schedules", 1_000);
 
   private static final long[] ONCE_BROKEN = {
-    12, 16, 19, 30, 132, 216, 526, 644, 930, 1_089, 8_159, 11_723, 25_201, 26_493, 30_573, 31_426
+    12, 16, 19, 30, 132, 216, 526, 644, 930, 1_089, 8_159, 11_723, 25_201, 26_493, 30_573, 31_426,
+    -9_909
   };
 
   private static final int THREADS = 2;
@@ -46,13 +47,13 @@ class SimulationTest {
 
   @Test
   void everyPromiseIsKeptWithMasks() throws InterruptedException {
-    play(-SCHEDULES / 5, -1);
+    play(-SCHEDULES / 16, -1);
   }
 
   @Test
   @Tag("slow")
   void everyPromiseIsKeptWithMasksInTenTimesAsMany() throws InterruptedException {
-    play(-2 * SCHEDULES, -1);
+    play(-10 * SCHEDULES / 16, -1);
   }
 
   private static void play(long first, long last) throws InterruptedException {

@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** {@code examples/python/wire_site.py} as a process that can be killed and started again. */
 final class PythonSite implements AutoCloseable {
@@ -34,12 +36,12 @@ final class PythonSite implements AutoCloseable {
    * @param port that it dials
    * @param points as the script takes them
    */
-  static PythonSite at(int port, Path certificates, Path home, String points)
+  static PythonSite at(int port, Path certificates, Path home, String points, String... packages)
       throws IOException, InterruptedException {
     SiteConfig.Tls tls = SiteConfig.Tls.in(certificates);
     List<String> command =
         List.of(
-            python(),
+            python(packages),
             SCRIPT.toString(),
             "--host=localhost",
             "--port=" + port,
@@ -53,10 +55,18 @@ final class PythonSite implements AutoCloseable {
     return new PythonSite(command, home, home.resolveSibling(home.getFileName() + ".log"));
   }
 
-  private static String python() throws InterruptedException {
+  private static String python(String... packages) throws InterruptedException {
     for (String python : PYTHONS) {
       try {
-        Process check = new ProcessBuilder(python, "-c", CHECK).start();
+        Process check =
+            new ProcessBuilder(
+                    python,
+                    "-c",
+                    Stream.of(packages)
+                            .map(name -> "import " + name + "; ")
+                            .collect(Collectors.joining())
+                        + CHECK)
+                .start();
         if (check.waitFor(1, TimeUnit.MINUTES) && check.exitValue() == 0) {
           return python;
         }
@@ -65,7 +75,12 @@ final class PythonSite implements AutoCloseable {
         // the next one may be
       }
     }
-    assumeTrue(false, "no python3 of 3.9 or later with TLS 1.3 among " + PYTHONS);
+    assumeTrue(
+        false,
+        "no python3 of 3.9 or later with TLS 1.3 and the packages "
+            + List.of(packages)
+            + " among "
+            + PYTHONS);
     throw new IllegalStateException("not reached");
   }
 

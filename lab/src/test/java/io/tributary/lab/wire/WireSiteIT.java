@@ -7,7 +7,9 @@ import io.tributary.certs.CertificateAuthority;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -209,5 +211,34 @@ class WireSiteIT {
     assertThat(weights(end))
         .as("bit for bit")
         .containsExactly(weights(withTwoJavaSites(job(DEMANDING))));
+  }
+
+  /** All three members must answer, and the one in Python has to ask for the fourth site's key. */
+  @Test
+  void itMasksItsUpdateAndOpensSumsAsAMember() throws Exception {
+    JobSpec two = job("rounds: 2, local: {learning-rate: 0.1, epochs: 1}, update: {max-weight: 3}");
+    JobSpec masked =
+        Kinds.with(
+            two.with(0, 2, two.round().withCohort(4, 4)),
+            "privacy",
+            new PrivacyRules(null, null, null, true, List.of("east", "north", "west")));
+    try (Federation federation = new Federation(directory.resolve("masked"));
+        PythonSite east =
+            PythonSite.at(
+                federation.coordinator.port(),
+                federation.certificates("east"),
+                directory.resolve("east"),
+                EAST_POINTS,
+                "cryptography");
+        ClientAgent north = federation.javaSite("north", WEST);
+        ClientAgent south = federation.javaSite("south", EAST)) {
+      assertThat(north.site()).isNotEqualTo(south.site());
+      east.start();
+      CompletableFuture<JobSummary> run = federation.coordinator.run(masked);
+      assertThat(east.exitCode()).as(east.log()).isZero();
+      assertThat(directory.resolve("east/masks")).isEmptyDirectory();
+      assertThat(weights(run.join()))
+          .containsExactly(weights(withTwoJavaSites(two)), within(1e-6f));
+    }
   }
 }
