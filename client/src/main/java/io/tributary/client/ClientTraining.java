@@ -105,7 +105,7 @@ final class ClientTraining {
     String run = used.isEmpty() ? null : used.get(digest(weights));
     if (run != null) {
       throw new TaskRefusedException(
-          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: choose another seed or --from-head, or set policy.repeat-masked"
+          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights, add noise (privacy.protect), or let the site set policy.repeat-masked"
               .formatted(run));
     }
   }

@@ -117,8 +117,8 @@ final class MaskFile {
   private IOException damaged() {
     return new IOException(
         path
-            + " is damaged, and no copy may take its place. Delete it: the site then contributes"
-            + " with a new key, and counts as away as a member");
+            + " is damaged, and no copy may take its place. Delete it: from the next round on the"
+            + " site contributes with a new key, and counts as away as a member");
   }
 
   /** The entry that counts. */

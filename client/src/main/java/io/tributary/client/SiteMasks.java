@@ -172,7 +172,7 @@ final class SiteMasks {
         own.isEmpty() || own.get().getPublicKey().equals(run.own.getPublicKey()),
         "the committee has this site's name over another certificate's key");
     requireTrusted(
-        run, members.rows(), 2 * (members.rows().size() - members.threshold()) + 1, "members");
+        run, members.rows(), Members.fewestTrusted(members.rows().size(), job), "members");
     if (run.file.last().isEmpty()) {
       run.file.append(new MaskFile.Entry(0, members.digest(), LogEntry.NOTHING, LogEntry.NOTHING));
       members
@@ -437,7 +437,7 @@ final class SiteMasks {
               run.file.path);
         }
       }
-      if (entries.getCompleted() || log.get().next(id) > run.rounds) {
+      if (entries.getEnded() || log.get().next(id) > run.rounds) {
         ended(id);
       } else if (run.waiting != null && log.get().next(id) > run.askedFrom) {
         OpenRequest waiting = run.waiting;

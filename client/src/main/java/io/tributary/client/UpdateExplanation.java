@@ -11,6 +11,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.masks.Members;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
@@ -31,9 +32,11 @@ import io.tributary.common.wire.v1.UploadCommit;
 import io.tributary.common.wire.v1.UploadOffer;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Exactly what would leave this site for a job, said before anything leaves: the content of {@code
@@ -158,14 +161,29 @@ public record UpdateExplanation(
       return List.of("not masked: the coordinator stores this update in the clear");
     }
     List<String> members = job.privacy().members();
+    Set<String> trusted =
+        new HashSet<>(policy.trustedSites() == null ? Set.of() : policy.trusted().keySet());
+    trusted.add(site.name().value());
+    int size =
+        members == null
+            ? Math.min(job.round().cohort(), PrivacyRules.MOST_MEMBERS)
+            : members.size();
+    int needed = Members.fewestTrusted(size, job);
+    long known = trusted.stream().filter(name -> members == null || members.contains(name)).count();
     return List.of(
         "masked: the coordinator learns only the sum of at least %d updates (not reviewed yet)"
             .formatted(job.round().quorum()),
         policy.trustedSites() == null
             ? "masked against a coordinator that follows the rules; not against one that issues"
                 + " certificates: see policy.trusted-sites"
-            : "members and contributors are checked against the %d sites of policy.trusted-sites"
-                .formatted(policy.trusted().size()),
+            : "policy.trusted-sites: of %d members %d must be known here, and with this site %d are%s"
+                .formatted(
+                    size,
+                    needed,
+                    known,
+                    known < needed
+                        ? ": THIS SITE WILL REFUSE TO TRAIN until the list has more"
+                        : ""),
         members == null
             ? "members: all sites of round 0; more than two thirds of them open a sum"
             : "members: %s; %d of them open a sum"

@@ -100,6 +100,7 @@ final class ClosedJobs {
                 entry.toBuilder()
                     .setLogEntries(
                         entry.getLogEntries().toBuilder()
+                            .setEnded(true)
                             .setCompleted(job.state() == JobState.COMPLETED))
                     .build());
   }

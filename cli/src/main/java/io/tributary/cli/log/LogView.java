@@ -50,6 +50,7 @@ public final class LogView {
    * @param dropped selected sites without a part in it
    * @param modelDigest published weights
    * @param optimizerStateDigest what the server's optimizer remembers; absent if it keeps nothing
+   * @param openedBy pseudonyms of the members that opened a masked round
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Entry(
@@ -60,7 +61,8 @@ public final class LogView {
       List<Folded> folded,
       List<Dropped> dropped,
       String modelDigest,
-      String optimizerStateDigest) {}
+      String optimizerStateDigest,
+      List<String> openedBy) {}
 
   /** An update in the model; the site is a pseudonym, the digest that of the manifest. */
   public record Folded(String site, String updateDigest, long weight) {}
@@ -103,7 +105,8 @@ public final class LogView {
             .map(site -> new Dropped(site.pseudonym(), site.state(), site.reason()))
             .toList(),
         entry.resultDigest().hex(),
-        entry.optimizerState().map(Digest::hex).orElse(null));
+        entry.optimizerState().map(Digest::hex).orElse(null),
+        entry.opened().map(LogEntry.Opened::by).orElse(null));
   }
 
   /** Prints a summary. */
@@ -139,6 +142,9 @@ public final class LogView {
       out.printf(
           "  folded   %s  update %s  weight %d%n",
           update.site(), update.updateDigest(), update.weight());
+    }
+    if (entry.openedBy() != null) {
+      out.printf("  masked   the sum was opened by %s%n", String.join(", ", entry.openedBy()));
     }
     for (Dropped site : entry.dropped()) {
       out.printf("  %-8s %s  %s%n", site.state(), site.site(), site.reason());

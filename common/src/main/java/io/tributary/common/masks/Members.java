@@ -172,6 +172,14 @@ public record Members(
     return hasOneSet(job) ? 2 : 2 * members / 3 + 1;
   }
 
+  /**
+   * How many of so many members a site must know to be real, so that invented ones alone open no
+   * second sum.
+   */
+  public static int fewestTrusted(int members, JobSpec job) {
+    return 2 * (members - threshold(members, job)) + 1;
+  }
+
   /** Whether every set of a job is its three named members. */
   public static boolean hasOneSet(JobSpec job) {
     List<String> named = job.privacy().members();

@@ -836,13 +836,18 @@ public final class JobRunner {
     SiteTasks tasks = open.map(phase -> phase.state().tasks()).orElse(SiteTasks.EMPTY);
     SortedSet<SiteName> names = new TreeSet<>(connected);
     names.addAll(tasks.keySet());
+    SiteTasks refused =
+        roundDriver()
+            .map(driver -> driver.state().roster().excluded())
+            .orElse(SiteTasks.EMPTY); // in an earlier attempt
+
     return names.stream()
         .map(
             site ->
                 JobStatus.Site.of(
                     site,
                     connected.contains(site),
-                    Optional.ofNullable(tasks.get(site)),
+                    Optional.ofNullable(tasks.getOrDefault(site, refused.get(site))),
                     context.progress().reason(site)))
         .toList();
   }

@@ -447,7 +447,10 @@ public final class SpoolUploadStore implements UploadStore {
             + (more > 0 ? "; and " + more + " more" : "")
             + "). Nothing was deleted. Put the file back from a backup and start again, or start"
             + " with --discard-damaged-updates: then the site is asked to train again and the log"
-            + " says why");
+            + " says why"
+            + (job.spec().masksUpdates()
+                ? ". BUT this job is masked: if its round has closed, discarding fails the job"
+                : ""));
   }
 
   // ---- the directory, ROUND.ATTEMPT/SITE.part ----

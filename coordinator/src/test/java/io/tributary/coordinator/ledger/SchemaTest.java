@@ -3,11 +3,13 @@ package io.tributary.coordinator.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +27,7 @@ class SchemaTest {
       assertThat(ledger.jobs()).hasSize(1);
     }
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(2);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(3);
       assertThat(Schema.query(connection, "SELECT name FROM pets")).containsExactly("x");
     }
     SqliteLedger.open(file(), then(ADD), LedgerFile.MAX_PAGES).close();
@@ -48,15 +50,46 @@ class SchemaTest {
     fill();
     assertThatThrownBy(() -> new LedgerFile(file(), then(ADD)).openForReading())
         .isInstanceOf(UserErrorException.class)
-        .hasMessageContainingAll("schema version 1", "start the coordinator once");
+        .hasMessageContainingAll("schema version 2", "start the coordinator once");
   }
 
   @Test
   void knowsItsOwnShapeToTheLetter() throws SQLException {
     fill();
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.CURRENT.hasShape(connection, 1)).isTrue();
-      assertThat(then(ADD).hasShape(connection, 2)).isFalse();
+      assertThat(Schema.CURRENT.hasShape(connection, 2)).isTrue();
+      assertThat(then(ADD).hasShape(connection, 3)).isFalse();
+    }
+  }
+
+  @Test
+  void aLedgerFromBeforeMasksKeepsThemAsTheOneInMemoryDoes() {
+    NativeSqlite.load(home.resolve("native"));
+    try (Ledger old =
+        SqliteLedger.open(
+            file(), new Schema(Schema.CURRENT.scripts().subList(0, 1)), LedgerFile.MAX_PAGES)) {
+      Rows.begin(old);
+    }
+    try (Ledger upgraded = SqliteLedger.open(file(), home.resolve("native"));
+        Ledger memory = new MemoryLedger()) {
+      Rows.begin(memory);
+      for (Ledger ledger : List.of(upgraded, memory)) {
+        String run = ledger.jobs().get(0).runId();
+        for (String value : List.of("b1", "a1", "b2")) {
+          ledger.keepMask(
+              run,
+              new MaskRow(
+                  1,
+                  MaskRow.Kind.UPLOAD_KEY,
+                  value.substring(0, 1),
+                  ByteString.copyFromUtf8(value)));
+        }
+        assertThat(ledger.masks(run, 1, MaskRow.Kind.UPLOAD_KEY))
+            .extracting(row -> row.value().toStringUtf8())
+            .containsExactly("a1", "b2");
+        assertThat(ledger.masks(run, 2, MaskRow.Kind.UPLOAD_KEY)).isEmpty();
+        assertThat(ledger.masks(run, 1, MaskRow.Kind.OPENED)).isEmpty();
+      }
     }
   }
 

@@ -828,6 +828,19 @@ class MaskedJobTest {
   }
 
   @Test
+  void aSiteThatMissedTheEndDestroysItsKeyThoughAnotherJobRuns() {
+    closedRound(job(4, ""), 4);
+    Path key = keyOf("a");
+    clients.get("a").stop();
+    time.advance(0);
+    var unused = core.jobs().stop("job");
+    submit(plain(), 4);
+    assertThat(key).exists();
+    start("a");
+    assertThat(key).doesNotExist();
+  }
+
+  @Test
   void aRoundWaitsForItsMembers() {
     passes =
         (site, message) -> {
@@ -871,7 +884,14 @@ class MaskedJobTest {
   void aModelOfAMaskedRoundIsNotTrainedOnAgainUnlessAllowed() {
     play(job(4, ""), 4);
     said.clear();
-    assertThat(play(plain(), 4)).startsWith("FAILED");
+    submit(Kinds.with(plain(), "round", Kinds.with(plain().round(), "max-attempts", 2)), 4);
+    time.advance(60_000);
+    var waiting = core.jobs().status();
+    time.advance(0);
+    assertThat(waiting.join().sites())
+        .hasSize(4)
+        .allMatch(site -> site.reason().contains("start from other weights"));
+    assertThat(play()).startsWith("FAILED");
     assertNothingLeft("policy.repeat-masked");
     assertThat(play(Kinds.with(Kinds.with(plain(), "name", "seeded"), "seed", 1L), 4))
         .startsWith("COMPLETED");
