@@ -153,6 +153,12 @@ final class ClientTraining {
               order.masking().secrets(),
               out);
         }
+      } catch (IllegalStateException e) {
+        // The log's last entry may reach a straggler before the outcome of its task does.
+        if (masks != null && order.masking().key().isDestroyed()) {
+          throw new TaskRefusedException("the run has ended while this site trained", e);
+        }
+        throw e;
       } finally {
         Arrays.fill(values, 0);
       }

@@ -71,6 +71,11 @@ public final class MaskKey {
     forget();
   }
 
+  /** Whether its run has ended. */
+  public synchronized boolean isDestroyed() {
+    return destroyed;
+  }
+
   private void forget() {
     shared.values().forEach(bytes -> Arrays.fill(bytes, (byte) 0));
     shared.clear();

@@ -19,6 +19,7 @@ import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.common.wire.v1.UploadOffer;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.MaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationEvent;
@@ -442,6 +443,9 @@ final class RoundDriver extends Phase {
     if (failure instanceof IOException disk && !detached) {
       throw new UncheckedIOException(
           "job " + context.runId() + " round " + plan.round() + ": " + reason, disk);
+    }
+    if (failure instanceof LedgerException broken && plan.masks().isPresent() && !detached) {
+      throw broken; // a masked round has no further attempt
     }
     LOG.error("job={} round={} attempt={} {}", context.runId(), plan.round(), attempt, reason);
     handle(new RoundEvent.AggregationFailed(context.now(), attempt, reason));
