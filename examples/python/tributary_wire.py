@@ -5,6 +5,7 @@ wire_site.py is a site that uses it.
 """
 
 import hashlib
+import os
 import re
 import socket
 import ssl
@@ -28,12 +29,26 @@ class ProtocolError(Exception):
     """The coordinator said what the protocol does not allow: the connection ends, and is made anew."""
 
 
+class Final(Exception):
+    """Connecting again would not help."""
+
+
 class Refused(Exception):
     """This site will not do the task. The reason travels, so it must hold no data."""
 
 
-class Final(Exception):
-    """Connecting again would not help."""
+def write_durably(path, data):
+    """Either the old file or the whole new one, whatever happens meanwhile. Only its owner may read it."""
+    with open(path + ".new", "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
+        file.write(data)
+        file.flush()
+        os.fsync(file.fileno())
+    os.replace(path + ".new", path)
+    folder = os.open(os.path.dirname(path), os.O_RDONLY)
+    try:
+        os.fsync(folder)
+    finally:
+        os.close(folder)
 
 
 # Protocol Buffers by hand: fields to bytes, and bytes to a dictionary from a field's number to its values.
@@ -48,7 +63,7 @@ def varint(n):
 
 
 def message(**fields):
-    """message(f1=7, f2="text", f3=b"bytes or a message", f4=1.5)"""
+    """message(f1=7, f2="text", f3=b"bytes or a message", f4=1.5); None is left out."""
     out = b""
     for name, value in fields.items():
         number = int(name[1:])
@@ -56,7 +71,7 @@ def message(**fields):
             out += varint(number << 3) + varint(value)
         elif isinstance(value, float):
             out += varint(number << 3 | 1) + struct.pack("<d", value)
-        else:
+        elif value is not None:
             value = value.encode() if isinstance(value, str) else value
             out += varint(number << 3 | 2) + varint(len(value)) + value
     return out
@@ -66,7 +81,7 @@ class Message:
     """A message that was read; what is not there has its default."""
 
     def __init__(self, data):
-        self._fields, self._repeated, at = {}, [], 0
+        self._fields, at = {}, 0
         while at < len(data):
             tag, at = self._varint(data, at)
             if tag & 7 == 0:
@@ -81,8 +96,7 @@ class Message:
                 if size > len(data) - at:
                     raise ProtocolError("a field reaches beyond its message")
                 value, at = bytes(data[at : at + size]), at + size
-            self._fields[tag >> 3] = value
-            self._repeated.append((tag, value))
+            self._fields.setdefault(tag >> 3, []).append(value)
 
     @staticmethod
     def _varint(data, at):
@@ -96,8 +110,8 @@ class Message:
                 return value & (1 << 64) - 1, at
         raise ProtocolError("a number of more than 10 bytes")
 
-    def _get(self, number, kind):
-        value = self._fields.get(number, kind())
+    def _get(self, number, kind, index=-1):
+        value = self._fields.get(number, [kind()])[index]
         if not isinstance(value, kind):
             raise ProtocolError(f"field {number} has another type")
         return value
@@ -111,11 +125,12 @@ class Message:
     def text(self, field):
         return self.data(field).decode("utf-8", "replace")
 
-    def all(self, field):
-        return [Message(value) for tag, value in self._repeated if tag == field << 3 | 2]
-
     def sub(self, field):
         return Message(self.data(field))
+
+    def each(self, field):
+        """The messages of a repeated field."""
+        return [Message(self._get(field, bytes, i)) for i in range(len(self._fields.get(field, [])))]
 
     def known(self):
         """The first field that an Envelope may have, or 0."""
@@ -179,7 +194,7 @@ def tls_context(ca, certificate, key):
 class Wire:
     """One connection: frames within their bounds, and heartbeats while nothing else is sent."""
 
-    def __init__(self, host, port, tls, name, home_id, capability=""):
+    def __init__(self, host, port, tls, name, home_id, capability=None):
         raw = socket.create_connection((host, port), timeout=WELCOME_SECONDS)
         self._socket = tls.wrap_socket(raw, server_hostname=host)
         if self._socket.selected_alpn_protocol() != "tributary/1":

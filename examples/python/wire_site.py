@@ -1,4 +1,5 @@
 """A whole Tributary site in plain Python 3.9, from docs/protocol.md: this file and tributary_wire.py, no package.
+With wire_masks.py and the package cryptography it takes part in masked jobs too.
 
 It fits the line y = slope * x + offset to points that never leave it (--points), and judges models on others that
 it never trains on (--held-out). Its home keeps the chunks of the newest model, so that unchanged ones are not sent
@@ -21,31 +22,17 @@ import time
 
 from tributary_wire import ACCEPTED, CHUNK_BYTES, EVALUATE, TRAIN, Final, Manifest, ProtocolError, Wire
 from tributary_wire import EVALUATION_REPORT, FAREWELL, TASK_ANSWER, TASK_OFFER, TASK_OUTCOME, TASK_PROGRESS
+from tributary_wire import LOG_ENTRIES, LOG_REQUEST, OPEN_ANSWER, OPEN_REQUEST, RUN_ID, SITE_KEYS
 from tributary_wire import UPLOAD_COMMIT, UPLOAD_OFFER, UPLOAD_STATUS
-from tributary_wire import LOG_ENTRIES, LOG_REQUEST, OPEN_ANSWER, OPEN_REQUEST, SITE_KEYS, Refused
-from tributary_wire import bitmap, decoded, encoded, message, tls_context
+from tributary_wire import Refused, bitmap, decoded, encoded, message, tls_context, write_durably
 
 try:
-    from tributary_masks import Masks
-except ImportError:  # without the package cryptography it does no masked jobs
-    Masks = None
+    import wire_masks
+except ImportError:
+    wire_masks = None
 
 NETWORK = b"slope * x + offset"  # what a job must name, by its SHA-256, for this site to take part
 MAX_EPOCHS, ANSWER_SECONDS = 10000, 120
-
-
-def write_durably(path, data):
-    """Either the old file or the whole new one, whatever happens meanwhile."""
-    with open(path + ".new", "wb") as file:
-        file.write(data)
-        file.flush()
-        os.fsync(file.fileno())
-    os.replace(path + ".new", path)
-    folder = os.open(os.path.dirname(path), os.O_RDONLY)
-    try:
-        os.fsync(folder)
-    finally:
-        os.close(folder)
 
 
 # The learning: float32 where Tributary's Java sites have floats, so that the same points give the same bits.
@@ -87,12 +74,13 @@ class Job:
             local, update = job["local"], job["update"]
             self.rate, self.epochs = self._rate(local, key[1], job["rounds"]), int(local["epochs"])
             self.max_abs, self.max_weight = float(update["max-abs"]), int(update["max-weight"])
-            self.masked = "masked" in job.get("privacy", {})
             self.norm = float(update.get("clipping-norm", math.inf))
+            is_masked = "masked" in job.get("privacy", {}) and job["privacy"]["masked"]
         except (KeyError, TypeError, ValueError, RecursionError, OverflowError, ZeroDivisionError):
             raise Refused("this site takes jobs with model.external and local.epochs only") from None
-        if self.masked and not Masks:
-            raise Refused("this site cannot mask")
+        if is_masked and not wire_masks:
+            raise Refused("this site needs the package cryptography for masked jobs")
+        self.masked = wire_masks.Terms(text) if is_masked else None
         if update.get("encoding", "float32") != "float32":
             raise Refused("this site writes updates in float32 only")
         if program != hashlib.sha256(NETWORK).hexdigest():
@@ -118,23 +106,24 @@ class Site:
         self.options, self.name = options, site_name(options.cert)
         self._tls = tls_context(options.ca, options.cert, options.key)
         self._chunks, self._update = os.path.join(options.home, "chunks"), os.path.join(options.home, "update")
-        for folder in (self._chunks, os.path.join(options.home, "receipts")):
+        for folder in (self._chunks, os.path.join(options.home, "receipts"), os.path.join(options.home, "masks")):
             os.makedirs(folder, exist_ok=True)
         identity = os.path.join(options.home, "id")  # tells this home from a second one with the same certificate
         if not os.path.exists(identity):
             write_durably(identity, os.urandom(16))
         with open(identity, "rb") as file:
             self._home_id = file.read()
-        self._masks = Masks and Masks(options, self.name, write_durably)
         self._wire = self._task = self._held = self._farewell = None
+        self._identity = wire_masks and wire_masks.Identity(self.name, options.ca, options.cert, options.key)
+        self._runs, self._openings = {}, {}  # by run: its masks, and a request that waits for log entries
         self._delay = 0.5
 
     def serve(self):
         """Connects until the end; returns the exit code."""
+        capability = "masked-sums/1" if wire_masks else None
         while self._farewell is None:
             try:
-                can = "masked-sums/1" if Masks else ""
-                self._wire = Wire(self.options.host, self.options.port, self._tls, self.name, self._home_id, can)
+                self._wire = Wire(self.options.host, self.options.port, self._tls, self.name, self._home_id, capability)
                 try:
                     self._session()
                 finally:
@@ -153,8 +142,6 @@ class Site:
         while self._farewell is None or self._kept_update():  # a farewell may come before a receipt
             is_owed = self._task or self._kept_update()
             number, body = self._wire.receive(ANSWER_SECONDS if is_owed else math.inf)
-            if self._masks:
-                self._as_member(number, body)
             if number == 0 and self._task and body[0] == self._task["key"]:
                 self._model_chunk(*body[1:])
             elif number == TASK_OFFER:
@@ -165,26 +152,48 @@ class Site:
                 self._outcome(decoded(body.sub(1)), body)
             elif number == FAREWELL and self.options.until_farewell:
                 self._farewell = body.number(2) == 1
+            elif number == OPEN_REQUEST and wire_masks:
+                self._open(decoded(body.sub(1)), body)
+            if number in (SITE_KEYS, LOG_ENTRIES, FAREWELL) and wire_masks and self._run(body.text(1)).has_key():
+                self._news_of_masked_run(number, body.text(1), body)
 
-    def _as_member(self, number, body):
+    # Masked jobs: what goes on beside the tasks.
+
+    def _run(self, run_id):
+        if not RUN_ID.fullmatch(run_id):
+            raise ProtocolError("a run's id is not one")
+        if run_id not in self._runs:
+            path = os.path.join(self.options.home, "masks", run_id + ".json")
+            self._runs[run_id] = wire_masks.Run(self._identity, run_id, path)
+        return self._runs[run_id]
+
+    def _open(self, key, request):
+        answer = self._run(key[0]).answer(key[1], request)
+        if answer:
+            self._openings.pop(key[0], None)
+            self._wire.send(OPEN_ANSWER, message(f1=encoded(key)) + answer)
+        else:
+            self._openings[key[0]] = key, request
+            self._ask_for_entries(key[0])
+
+    def _ask_for_entries(self, run_id):
+        self._wire.send(LOG_REQUEST, message(f1=run_id, f2=len(self._run(run_id).log)))
+
+    def _news_of_masked_run(self, number, run_id, body):
+        run = self._run(run_id)
+        known = len(run.log)
         try:
-            if number == LOG_ENTRIES:
-                self._masks.logged(body)
+            if number == FAREWELL:
+                run.destroy_key()
             elif number == SITE_KEYS:
-                for statement in body.all(2):
-                    self._masks.stated(body.text(1), statement)
-            elif number == FAREWELL:
-                self._masks.destroy(body.text(1))
-            elif number == OPEN_REQUEST:
-                key = decoded(body.sub(1))
-                if self._masks.lacks_entry(key):  # the coordinator asks again
-                    self._wire.send(LOG_REQUEST, message(f1=key[0], f2=max(0, key[1] - 1)))
-                else:
-                    self._wire.send(OPEN_ANSWER, message(f1=body.data(1)) + self._masks.answer(key, body))
+                for statement in body.each(2):
+                    run.take_statement(statement)
+            elif run.take_entries(body.each(2)):
+                self._ask_for_entries(run_id)
         except Refused as reason:
-            print(reason, file=sys.stderr, flush=True)
-            if number == OPEN_REQUEST:
-                self._wire.send(OPEN_ANSWER, message(f1=body.data(1), f6=str(reason)))
+            raise ProtocolError(str(reason)) from None
+        if run_id in self._openings and len(run.log) > known:
+            self._open(*self._openings[run_id])
 
     # Down: the offer, the model, and what is then done with it.
 
@@ -194,21 +203,24 @@ class Site:
         if update and update["key"] != key:
             self._held = key, offer  # that update may be counted already: its outcome comes first
             return
-        self._task = None
+        self._task = site_key = committee = None
         try:
             job = Job(offer.data(2), key)
             if manifest.total_bytes != 8:
                 raise Refused(f"the model has {manifest.total_bytes} bytes but its layout has 8")
             if key[3] == EVALUATE and not self.options.held_out:
                 raise Refused("this site keeps no examples apart to judge models on")
+            if job.masked and key[3] == TRAIN:
+                committee = self._run(key[0]).committee(offer.sub(5), job.masked)
+            if job.masked and (key[3] == TRAIN or key[1] < job.masked.rounds):
+                site_key = self._run(key[0]).statement(job.masked)
         except Refused as reason:
             return self._refuse(key, reason)
         if not update:  # else it was trained before a cut: no model is needed, and its upload goes on
             lacking = {i for i, digest in enumerate(manifest.digests) if self._chunk(digest) is None}
-            self._task = {"key": key, "job": job, "manifest": manifest, "lacking": lacking, "offer": offer}
-        accepted = message(f1=bitmap(len(manifest.digests), lacking))
-        if job.masked:
-            accepted += message(f2=self._masks.statement(key[0]))
+            self._task = {"key": key, "job": job, "manifest": manifest, "lacking": lacking}
+            self._task.update(site_key=site_key, committee=committee)
+        accepted = message(f1=bitmap(len(manifest.digests), lacking), f2=site_key)
         self._wire.send(TASK_ANSWER, message(f1=encoded(key), f2=accepted))
         self._go_on_when_complete()
 
@@ -261,11 +273,12 @@ class Site:
             change = [math.inf]
         if not all(abs(value) <= job.max_abs for value in change):  # so written, NaN does not pass
             raise Refused("training diverged: lower local.learning-rate")
-        weight, blob, context = min(len(points), job.max_weight), struct.pack("<2f", *change), b""
+        header, blob = {"key": task["key"], "weight": min(len(points), job.max_weight)}, struct.pack("<2f", *change)
         if job.masked:
-            blob, context = self._masks.mask(task["key"], task["offer"], struct.pack("<2f", *line), change, weight)
-        header = json.dumps({"key": task["key"], "weight": weight, "context": context.hex()}).encode()
-        write_durably(self._update, header + b"\n" + blob)
+            run, model = self._run(task["key"][0]), struct.pack("<2f", *line)
+            blob, context = run.mask(job.masked, task["committee"], task["key"][1], model, change, len(points))
+            header["masked"] = message(f5=context, f6=task["site_key"]).hex()  # further fields of its UploadOffer
+        write_durably(self._update, json.dumps(header).encode() + b"\n" + blob)
         self._offer_update()
 
     # Up: the update stays on disk until its outcome is known.
@@ -284,9 +297,7 @@ class Site:
         if update:
             manifest = Manifest.of(update["blob"]).encoded()
             offer = message(f1=encoded(update["key"]), f2=manifest, f3=update["weight"])
-            if update.get("context"):
-                offer += message(f5=bytes.fromhex(update["context"]), f6=self._masks.statement(update["key"][0]))
-            self._wire.send(UPLOAD_OFFER, offer)
+            self._wire.send(UPLOAD_OFFER, offer + bytes.fromhex(update.get("masked", "")))
 
     def _upload(self, key, lacking):
         update = self._kept_update()

@@ -221,7 +221,7 @@ final class SimulateCommand extends Verb {
         address == null || cluster.map(Cluster::address).equals(Optional.of(address)),
         cluster.isEmpty()
             ? "--cluster needs Spark: start it by bin/tributary or spark-submit, as"
-                  + " docs/simulation.md says"
+                + " docs/simulation.md says"
             : "spark-submit --master says where the cluster is: leave out --cluster");
     Usage.require(
         cluster.isEmpty() || workers == null,

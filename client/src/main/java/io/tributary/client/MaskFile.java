@@ -14,6 +14,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
+import org.slf4j.LoggerFactory;
 
 /**
  * A site's key of one masked run, and its record of the sets that it has seen as a member. They are
@@ -94,6 +95,12 @@ final class MaskFile {
         } else {
           throw damaged();
         }
+      }
+      if (end < file.size()) {
+        LoggerFactory.getLogger(MaskFile.class)
+            .warn(
+                "{} ends in half an entry, which is cut off: right after a crash, else damage",
+                path);
       }
       file.truncate(end);
       file.force(true);

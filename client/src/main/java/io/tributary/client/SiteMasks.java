@@ -201,14 +201,19 @@ final class SiteMasks {
       throw new StatementException("this site cannot read its policy.trusted-sites", e);
     }
     trusted.put(run.own.getSite(), fingerprint(run.own));
-    long known =
+    List<String> unknown =
         sites.stream()
-            .filter(site -> fingerprint(site).equals(trusted.get(site.getSite())))
-            .count();
+            .filter(site -> !fingerprint(site).equals(trusted.get(site.getSite())))
+            .map(
+                site ->
+                    site.getSite()
+                        + (trusted.containsKey(site.getSite()) ? " (it has another key)" : ""))
+            .toList();
+    int known = sites.size() - unknown.size();
     require(
         known >= least,
-        "%d of the %s are in this site's policy.trusted-sites, but %d must be"
-            .formatted(known, what, least));
+        "%d of the %s are in this site's policy.trusted-sites, but %d must be; not in it: %s"
+            .formatted(known, what, least, unknown));
   }
 
   private static String fingerprint(CommitteeMember site) {

@@ -384,8 +384,8 @@ final class ServedJobs implements Jobs {
     if (row.state().isEnded()) {
       throw refused(
           ("this very job %1$s was run already, %2$s; `tributary job show %1$s` says where its"
-               + " model is: to train again, give it another name or choose another `home` in the"
-               + " configuration")
+                  + " model is: to train again, give it another name or choose another `home` in the"
+                  + " configuration")
               .formatted(row.name(), described(row)));
     }
     return row; // also a paused one: whoever starts this process again need not be its operator
@@ -725,8 +725,8 @@ final class ServedJobs implements Jobs {
       return CompletableFuture.failedFuture(
           refused(
               ("job %s cannot go on: the updates of round %d are enciphered (%s exists), and this"
-                   + " version cannot read them: finish the round with the version before. Nothing"
-                   + " was changed")
+                      + " version cannot read them: finish the round with the version before. Nothing"
+                      + " was changed")
                   .formatted(row.name(), round, key.get())));
     }
     Stores stores = stores(row);

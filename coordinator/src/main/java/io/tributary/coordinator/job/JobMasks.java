@@ -141,7 +141,10 @@ public final class JobMasks {
     List<SiteName> missing = names.stream().filter(site -> !keys.containsKey(site)).toList();
     if (!missing.isEmpty()) {
       throw new StatementException(
-          "the members " + missing + " gave no key in round 0: see why they refused or were away");
+          "the members "
+              + missing
+              + " gave no key in round 0: see why they refused or were away, or raise"
+              + " round.evaluation-deadline-millis and round.rejoin-grace-millis");
     }
     Members founded =
         Members.found(

@@ -542,7 +542,25 @@ final class RoundDriver extends Phase {
   }
 
   void openAnswered(SiteName site, OpenAnswer answer) {
-    opening.flatMap(asked -> asked.received(site, answer)).ifPresent(this::handle);
+    opening.flatMap(asked -> asked.received(site, answer)).ifPresent(this::opened);
+  }
+
+  /**
+   * Members may have taken an hour, and a bit that has turned on this disk meanwhile would pass for
+   * a site's lie.
+   */
+  private void opened(RoundEvent end) {
+    opening = Optional.empty();
+    pending.whenDone(
+        context.uploads().verify(),
+        nothing -> handle(end),
+        failure -> {
+          if (!ended && !detached) {
+            throw failure instanceof RuntimeException damage
+                ? damage
+                : new IllegalStateException(failure);
+          }
+        });
   }
 
   // ---- updates ----

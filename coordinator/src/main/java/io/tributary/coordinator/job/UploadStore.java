@@ -123,6 +123,9 @@ public interface UploadStore {
    */
   CompletableFuture<Void> reopen(List<UploadRow> committed);
 
+  /** Reads the open round's updates once more; fails as {@link #reopen} does. */
+  CompletableFuture<Void> verify();
+
   /** Returns where a durable update can be read. */
   UpdateSource source(SiteName site, TaskId task);
 

@@ -266,6 +266,11 @@ public final class SpoolUploadStore implements UploadStore {
                     }));
   }
 
+  @Override
+  public CompletableFuture<Void> verify() {
+    return check(committed()).thenAccept(this::requireNone);
+  }
+
   private void requireNone(List<Damage> damages) {
     if (!damages.isEmpty()) {
       throw refusal(damages);

@@ -211,7 +211,10 @@ final class LogInvariants {
     require(
         world.rows.log(run.runId(), 0, checked + 1).size() == checked,
         "the log goes on after the head");
-    require(!run.reason().contains("job clone"), "an honest round was not opened: " + run.reason());
+    require(
+        world.masks.isEmpty()
+            || !run.reason().matches(".*(job clone|(opening|folding|publishing) failed).*"),
+        "an honest round was not opened: " + run.reason());
     boolean complete = last == run.spec().rounds();
     if (complete != (run.state() == JobState.COMPLETED)) {
       throw new Violation(

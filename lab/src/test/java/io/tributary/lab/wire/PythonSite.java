@@ -35,6 +35,7 @@ final class PythonSite implements AutoCloseable {
    *
    * @param port that it dials
    * @param points as the script takes them
+   * @param packages that its Python must have; if none is named it sees none
    */
   static PythonSite at(int port, Path certificates, Path home, String points, String... packages)
       throws IOException, InterruptedException {
@@ -42,6 +43,7 @@ final class PythonSite implements AutoCloseable {
     List<String> command =
         List.of(
             python(packages),
+            packages.length == 0 ? "-BS" : "-B",
             SCRIPT.toString(),
             "--host=localhost",
             "--port=" + port,
@@ -56,17 +58,11 @@ final class PythonSite implements AutoCloseable {
   }
 
   private static String python(String... packages) throws InterruptedException {
+    String imports =
+        Stream.of(packages).map(name -> "import " + name + "; ").collect(Collectors.joining());
     for (String python : PYTHONS) {
       try {
-        Process check =
-            new ProcessBuilder(
-                    python,
-                    "-c",
-                    Stream.of(packages)
-                            .map(name -> "import " + name + "; ")
-                            .collect(Collectors.joining())
-                        + CHECK)
-                .start();
+        Process check = new ProcessBuilder(python, "-c", imports + CHECK).start();
         if (check.waitFor(1, TimeUnit.MINUTES) && check.exitValue() == 0) {
           return python;
         }
@@ -102,7 +98,6 @@ final class PythonSite implements AutoCloseable {
         new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
     process = builder.start();
   }
 

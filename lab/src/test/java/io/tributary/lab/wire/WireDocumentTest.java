@@ -230,7 +230,9 @@ class WireDocumentTest {
     protocolError(site -> site.send(0, new byte[0]));
     protocolError(site -> site.send(RawSite.CONTROL, new byte[0])); // an envelope of nothing
     protocolError(site -> site.send(RawSite.CONTROL, new byte[] {(byte) 0xff}));
-    protocolError(site -> site.send(RawSite.CONTROL, new byte[] {(byte) 0x82, 1, 0}));
+    protocolError(
+        site -> site.send(RawSite.CONTROL, new byte[] {(byte) 0x82, 1, 0})); // OpenRequest
+    protocolError(site -> site.send(RawSite.CONTROL, new byte[] {(byte) 0x82, 9, 0})); // unknown
     protocolError(site -> site.send(HELLO));
     protocolError(
         site ->

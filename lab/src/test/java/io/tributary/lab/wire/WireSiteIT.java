@@ -7,9 +7,7 @@ import io.tributary.certs.CertificateAuthority;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -55,12 +53,16 @@ class WireSiteIT {
   @TempDir Path directory;
 
   private static JobSpec job(String terms) {
+    return job(2, terms);
+  }
+
+  private static JobSpec job(int cohort, String terms) {
     return JobSpec.fromYaml(
         """
-        {name: line, round: {cohort: 2, rejoin-grace-millis: 300000}, %s,
+        {name: line, round: {cohort: %d, rejoin-grace-millis: 300000}, %s,
         model: {external: {program: %s, tensors: [{name: slope, shape: [1]}, {name: offset, shape: [1]}]}}}
         """
-            .formatted(terms, PROGRAM));
+            .formatted(cohort, terms, PROGRAM));
   }
 
   /** A federation in a directory of its own, with one Java site and room for another. */
@@ -179,6 +181,64 @@ class WireSiteIT {
     assertThat(end.heldOutLossFinal()).isEqualTo(both.heldOutLossFinal());
   }
 
+  /** Three members among four sites have a threshold of three: no sum opens without east. */
+  @Test
+  @Timeout(120)
+  void aSiteInPythonContributesToMaskedSumsAndOpensThem() throws Exception {
+    List<Double> northPoints = List.of(0.5, -0.5);
+    List<Double> southPoints = List.of(-1.0, 0.0, 0.25, 1.0);
+    JobSpec job =
+        job(
+            4,
+            "rounds: 2, local: {learning-rate: 0.1, epochs: 1}, update: {max-weight: 4},"
+                + " privacy: {masked: true, members: [east, north, west]}");
+    Path home = directory.resolve("east");
+    try (Federation federation = new Federation(directory);
+        PythonSite east =
+            PythonSite.at(
+                federation.coordinator.port(),
+                federation.certificates("east"),
+                home,
+                EAST_POINTS,
+                "cryptography");
+        ClientAgent north = federation.javaSite("north", northPoints);
+        ClientAgent south = federation.javaSite("south", southPoints)) {
+      assertThat(north.site()).isNotEqualTo(south.site());
+      east.start();
+      CompletableFuture<JobSummary> run = federation.coordinator.run(job);
+      assertThat(east.exitCode()).as(east.log()).isZero();
+      JobSummary end = run.get();
+      assertThat(end.isCompleted()).as(end.reason()).isTrue();
+      assertThat(east.log().lines()).containsOnly("round 1: asking for 1 of 4 key statements");
+      List<List<Double>> sites = List.of(WEST, EAST, northPoints, southPoints);
+      assertThat(weights(end))
+          .containsExactly(averaged(averaged(new float[2], sites), sites), within(1e-6f));
+      try (var files = Files.list(home.resolve("masks"))) {
+        assertThat(files.findFirst().orElseThrow())
+            .content()
+            .contains("\"key\": null", "\"round\": 2");
+      }
+    }
+  }
+
+  /** A round in the open: the mean of the sites' lines, weighted by their points. */
+  private static float[] averaged(float[] line, List<List<Double>> sites) {
+    int points = sites.stream().mapToInt(List::size).sum();
+    double[] mean = new double[2];
+    for (List<Double> site : sites) {
+      double slope = line[0];
+      double offset = line[1];
+      for (double x : site) {
+        double step = 0.1 * (2 * x + 1 - slope * x - offset);
+        slope += step * x;
+        offset += step;
+      }
+      mean[0] += slope * site.size() / points;
+      mean[1] += offset * site.size() / points;
+    }
+    return new float[] {(float) mean[0], (float) mean[1]};
+  }
+
   @Test
   void killedAtEachMomentOfAnUploadItLosesNothingAndNothingCountsTwice() throws Exception {
     Path home = directory.resolve("killed");
@@ -211,34 +271,5 @@ class WireSiteIT {
     assertThat(weights(end))
         .as("bit for bit")
         .containsExactly(weights(withTwoJavaSites(job(DEMANDING))));
-  }
-
-  /** All three members must answer, and the one in Python has to ask for the fourth site's key. */
-  @Test
-  void itMasksItsUpdateAndOpensSumsAsAMember() throws Exception {
-    JobSpec two = job("rounds: 2, local: {learning-rate: 0.1, epochs: 1}, update: {max-weight: 3}");
-    JobSpec masked =
-        Kinds.with(
-            two.with(0, 2, two.round().withCohort(4, 4)),
-            "privacy",
-            new PrivacyRules(null, null, null, true, List.of("east", "north", "west")));
-    try (Federation federation = new Federation(directory.resolve("masked"));
-        PythonSite east =
-            PythonSite.at(
-                federation.coordinator.port(),
-                federation.certificates("east"),
-                directory.resolve("east"),
-                EAST_POINTS,
-                "cryptography");
-        ClientAgent north = federation.javaSite("north", WEST);
-        ClientAgent south = federation.javaSite("south", EAST)) {
-      assertThat(north.site()).isNotEqualTo(south.site());
-      east.start();
-      CompletableFuture<JobSummary> run = federation.coordinator.run(masked);
-      assertThat(east.exitCode()).as(east.log()).isZero();
-      assertThat(directory.resolve("east/masks")).isEmptyDirectory();
-      assertThat(weights(run.join()))
-          .containsExactly(weights(withTwoJavaSites(two)), within(1e-6f));
-    }
   }
 }

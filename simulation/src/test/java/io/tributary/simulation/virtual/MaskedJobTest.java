@@ -841,6 +841,25 @@ class MaskedJobTest {
   }
 
   @Test
+  void aBitThatTurnsWhileMembersAreAwaitedIsNotFolded() throws IOException {
+    passes = (site, message) -> !message.hasOpenRequest();
+    submit(job(4, ""), 4);
+    time.advance(2_000);
+    Path spool = directory.resolve("runs/job/spool/1.1/a.part");
+    byte[] bytes = Files.readAllBytes(spool);
+    bytes[1] ^= 1;
+    Files.write(spool, bytes);
+    passes = (site, message) -> true;
+    assertThatThrownBy(this::play)
+        .hasMessageContainingAll("a.part has digest", "discarding fails the job");
+    bytes[1] ^= 1;
+    Files.write(spool, bytes);
+    startCoordinator();
+    assertThat(play()).startsWith("COMPLETED");
+    assertEachRoundAdded(30.0 / 10 / 16);
+  }
+
+  @Test
   void aRoundWaitsForItsMembers() {
     passes =
         (site, message) -> {
