@@ -1,7 +1,6 @@
-"""Two layers (tanh, then softmax) in NumPy alone, on a CSV file: numpy_mlp.py DATA.csv
+"""The network of ../iris/iris.json (tanh, then softmax) in NumPy alone: numpy_mlp.py DATA.csv
 
-Takes part in any job whose tensors are W1 (f, h), b1 (h), W2 (h, c), b2 (c) in this order, whatever
-they are called: with DL4J's names, beside sites that compute the same network with DL4J.
+Its tensors have DL4J's names, so it learns beside sites that compute with DL4J.
 The last column is the label, one of the job's data.classes.
 """
 
@@ -10,62 +9,44 @@ import sys
 
 import numpy as np
 
-import tributary_site
-from tributary_site import Refused
+import tributary
+
+
+def flowers(job):
+    with open(sys.argv[1], newline="") as file:
+        rows = list(csv.reader(file))[1:]
+    classes = job["data"].get("classes") or []
+    if not {row[-1] for row in rows} <= set(classes):
+        raise tributary.Refused("a label of this site is not among the job's data.classes")
+    return np.array([row[:-1] for row in rows], "f4"), np.array([classes.index(row[-1]) for row in rows])
 
 
 class Perceptron:
-    def __init__(self, path):
-        with open(path, newline="") as file:
-            rows = list(csv.reader(file))[1:]
-        self.labels = [row[-1] for row in rows]
-        self.features = np.array([row[:-1] for row in rows], dtype=np.float32)
-        self.contents = [",".join(row).encode() for row in rows]
+    def model(self):
+        normal = np.random.normal
+        return {"0_W": normal(0, 0.5, (4, 8)), "0_b": np.zeros(8), "1_W": normal(0, 0.35, (8, 3)), "1_b": np.zeros(3)}
 
-    def plan(self, job):
-        classes = job["data"].get("classes") or []
-        if not set(self.labels) <= set(classes):
-            raise Refused("a label of this site is not among the job's data.classes")
-        self.job = job
-        self.answers = np.eye(len(classes), dtype=np.float32)[[classes.index(l) for l in self.labels]]
-        held_out = tributary_site.split(self.contents, job["data"]["held-out-share"], job["seed"])
-        self.training, self.held_out = np.flatnonzero(~held_out), np.flatnonzero(held_out)
-        if not len(self.training) or not len(self.held_out):
-            raise Refused("this site has too few examples to train on some and judge by others")
-        return len(self.training), tributary_site.steps(len(self.training), job), len(self.held_out)
+    def forward(self, model, x):
+        hidden = np.tanh(x @ model["0_W"] + model["0_b"])
+        logits = hidden @ model["1_W"] + model["1_b"]
+        chances = np.exp(logits - logits.max(axis=1, keepdims=True))
+        return hidden, chances / chances.sum(axis=1, keepdims=True)
 
-    def forward(self, tensors, rows):
-        w1, b1, w2, b2 = tensors
-        hidden = np.tanh(self.features[rows] @ w1 + b1)
-        logits = hidden @ w2 + b2
-        logits -= logits.max(axis=1, keepdims=True)
-        chances = np.exp(logits)
-        chances /= chances.sum(axis=1, keepdims=True)
-        losses = -np.log(np.maximum((chances * self.answers[rows]).sum(axis=1), 1e-10))
-        return hidden, chances, losses
+    def train(self, model, data, task):
+        for x, y in task.batches():
+            hidden, chances = self.forward(model, x)
+            back = (chances - np.eye(3)[y]) / len(y)
+            inner = (back @ model["1_W"].T) * (1 - hidden * hidden)
+            model["1_W"] -= task.learning_rate * (hidden.T @ back)
+            model["1_b"] -= task.learning_rate * back.sum(axis=0)
+            model["0_W"] -= task.learning_rate * (x.T @ inner)
+            model["0_b"] -= task.learning_rate * inner.sum(axis=0)
 
-    def train(self, parameters, task, site):
-        w1, b1, w2, b2 = tensors = list(parameters.values())
-        rate = np.float32(task["learning-rate"])
-        total = tributary_site.steps(len(self.training), self.job)
-        losses = []
-        for step, chosen in tributary_site.batches(len(self.training), task, self.job):
-            rows = self.training[chosen]
-            hidden, chances, loss = self.forward(tensors, rows)
-            losses.append(loss.mean())
-            back = (chances - self.answers[rows]) / np.float32(len(rows))
-            inner = (back @ w2.T) * (1 - hidden * hidden)
-            w2 -= rate * (hidden.T @ back)
-            b2 -= rate * back.sum(axis=0)
-            w1 -= rate * (self.features[rows].T @ inner)
-            b1 -= rate * inner.sum(axis=0)
-            site.progress(step, total)
-        return parameters, {"training-loss": float(np.mean(losses))}
-
-    def evaluate(self, parameters, task, site):
-        _, _, losses = self.forward(list(parameters.values()), self.held_out)
-        return losses.sum()
+    def evaluate(self, model, data):
+        x, y = data
+        _, chances = self.forward(model, x)
+        return -np.log(np.maximum(chances[np.arange(len(y)), y], 1e-10)).mean()
 
 
 if __name__ == "__main__":
-    tributary_site.serve(Perceptron(sys.argv[1]), "numpy_mlp")
+    tributary.serve(Perceptron, flowers)

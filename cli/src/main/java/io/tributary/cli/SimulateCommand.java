@@ -8,6 +8,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.train.ProgramFile;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -28,6 +29,7 @@ import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
+import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.Evaluation;
 import io.tributary.training.network.NetworkKind;
 import io.tributary.training.table.ScaledRows;
@@ -50,6 +52,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code tributary simulate}: many virtual sites in one process, for researchers. */
 @Command(
@@ -120,6 +123,21 @@ final class SimulateCommand extends Verb {
       names = "--kind",
       description = "Of that file: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
   private NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
+
+  @Parameters(
+      paramLabel = "TRAINER",
+      description =
+          "For model.external, after --: the command of a trainer in any language. From Python, docs/python.md is easier.")
+  private List<String> trainer;
+
+  @Option(
+      names = "--initial-weights",
+      paramLabel = "DIR",
+      description = "The model directory that the job's model.initial-weights names.")
+  private Path initialWeights;
+
+  @Option(names = "--stop-with-parent", hidden = true)
+  private Long parent;
 
   @Mixin private TableOptions tables;
 
@@ -198,6 +216,9 @@ final class SimulateCommand extends Verb {
   @Override
   public Integer call() throws IOException {
     Usage.require((job == null) != (study == null), "state either --job FILE or --next-of FOLDER");
+    if (parent != null) {
+      ParentWatch.stopWith(parent);
+    }
     if (study != null) {
       Usage.require(
           out == null && cluster().isEmpty(),
@@ -294,16 +315,23 @@ final class SimulateCommand extends Verb {
   }
 
   /** Reads the table of a job that has one, and takes its natural sites; null for texts. */
-  private SimulatedData rows(ModelConfig model) {
+  private SimulatedData.TableRows rows(ModelConfig model) {
     Usage.require(
-        (model instanceof ExternalConfig) == (network != null),
-        "a job with model.external needs --network FILE, and no other job takes it");
+        trainer == null || (model instanceof ExternalConfig && network == null),
+        "%s is no option; a trainer's command goes with model.external, and without --network"
+            .formatted(trainer));
+    Usage.require(
+        (model instanceof ExternalConfig) == (network != null || trainer != null),
+        "a job with model.external needs --network FILE or a trainer's command after --, and no other job takes them");
     Usage.require(
         test == null || model instanceof TableConfig,
         "--test is for jobs with data.features: leave it out");
     if (model instanceof TextModelConfig) {
       Usage.require(
           siteColumn == null, "--site-column is for tables, but the job reads texts: leave it out");
+      return null;
+    }
+    if (trainer != null && data == null && siteColumn == null && partition.equals("iid")) {
       return null;
     }
     Usage.require(data != null, "the job reads a table: name it by --data FILE");
@@ -338,7 +366,17 @@ final class SimulateCommand extends Verb {
 
   private int simulate(Path directory) throws IOException {
     JobSpec stated = JobSpec.read(job);
-    SimulatedData rows = rows(stated.modelConfig());
+    Usage.require(
+        (stated.model().initialWeights() == null) == (initialWeights == null),
+        "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
+    SimulatedData.TableRows rows = rows(stated.modelConfig());
+    try (TrainerProcesses processes =
+        trainer == null ? null : new TrainerProcesses(trainer, rows)) {
+      return simulate(directory, stated, processes == null ? rows : processes);
+    }
+  }
+
+  private int simulate(Path directory, JobSpec stated, SimulatedData rows) throws IOException {
     Usage.require(
         sites != null, "--sites is missing: say how many, or name a table's --site-column");
     ScaledRows tested = test == null ? null : testRows((TableConfig) stated.modelConfig());
@@ -353,7 +391,11 @@ final class SimulateCommand extends Verb {
         new SimulationDisplay(
             out(), options.job().rounds() * share, options.data().unit(), stated.objective());
     LiveLine.show(display);
-    SimulationResult result = Simulation.run(options.withMasks(masks), display, cluster());
+    SimulationResult result =
+        Simulation.run(
+            Kinds.with(options.withMasks(masks), "initial-weights", initialWeights),
+            display,
+            cluster());
     if (study == null) {
       LiveLine.finish();
     }

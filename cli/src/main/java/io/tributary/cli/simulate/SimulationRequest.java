@@ -57,7 +57,10 @@ public record SimulationRequest(
     }
     JobSpec fitted =
         SimulationRules.fit(JobSpec.read(job), sites, dropout, seed, rounds, cohort, quorum);
-    Data read = rows == null ? read(data, dealt, sites) : new Data(rows, fileName(data));
+    Data read =
+        rows == null
+            ? read(data, dealt, sites)
+            : new Data(rows, data == null ? "the trainer's own" : fileName(data));
     return new SimulationOptions(
         fitted,
         read.data(),

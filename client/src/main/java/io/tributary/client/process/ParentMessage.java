@@ -49,7 +49,8 @@ record ParentMessage(String key, Object value) {
       List<Tensor> tensors,
       int parameterCount,
       int updateCount,
-      List<String> metrics) {}
+      List<String> metrics,
+      ProcessTrainer.Site site) {}
 
   /**
    * One tensor.
@@ -78,7 +79,7 @@ record ParentMessage(String key, Object value) {
     return new ParentMessage("hello", new Hello(version, parameters.toString(), update.toString()));
   }
 
-  static ParentMessage plan(JobSpec job) {
+  static ParentMessage plan(JobSpec job, ProcessTrainer.Site site) {
     Layout layout = job.modelConfig().layout();
     List<Tensor> tensors =
         layout.tensors().stream()
@@ -87,7 +88,12 @@ record ParentMessage(String key, Object value) {
     return new ParentMessage(
         "plan",
         new Plan(
-            job, tensors, layout.parameterCount(), layout.trainableCount(), job.trainingMetrics()));
+            job,
+            tensors,
+            layout.parameterCount(),
+            layout.trainableCount(),
+            job.trainingMetrics(),
+            site));
   }
 
   static ParentMessage train(TrainingTask task) {

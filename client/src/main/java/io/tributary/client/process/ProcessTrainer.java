@@ -58,6 +58,16 @@ public final class ProcessTrainer implements LocalTrainer {
   private final Restarts restarts = new Restarts();
   private JobSpec planned;
   private LocalPlan plan;
+  private Site site; // null at a real site
+
+  /**
+   * The simulated site that a process stands for.
+   *
+   * @param index from 0, in the order of names
+   * @param rows its share of the simulation's table, counted from 0; null without a table
+   */
+  @SuppressWarnings("ArrayRecordComponent") // written, never compared
+  public record Site(String name, int index, int[] rows) {}
 
   private volatile Child child; // null when there is none
   private volatile boolean closed;
@@ -65,7 +75,7 @@ public final class ProcessTrainer implements LocalTrainer {
   /**
    * A trainer that starts nothing yet.
    *
-   * @param program checked before each start
+   * @param program checked before each start; null in a simulation, whose job is its user's own
    * @param exchange a directory of this trainer alone, made when it is needed
    * @param nanoTime such as {@link System#nanoTime}
    */
@@ -153,6 +163,20 @@ public final class ProcessTrainer implements LocalTrainer {
         });
   }
 
+  /** Names the simulated site of the next tasks. Only between tasks. */
+  public void standFor(Site other) {
+    site = other;
+    planned = null;
+  }
+
+  /**
+   * Whether the process has died or broken the protocol since its last good task. Only between
+   * tasks.
+   */
+  public boolean hasFailed() {
+    return restarts.failures() > 0;
+  }
+
   /** Takes leave of the process, and kills it if it does not go. */
   @Override
   public void close() {
@@ -226,7 +250,7 @@ public final class ProcessTrainer implements LocalTrainer {
           running(control);
           ChildMessage.Planned said =
               ask(
-                  ParentMessage.plan(job),
+                  ParentMessage.plan(job, site),
                   "planned",
                   ChildMessage::planned,
                   limits.startMillis(),
@@ -255,7 +279,9 @@ public final class ProcessTrainer implements LocalTrainer {
           "this site's trainer failed %s times in a row: it starts again in %s ms at the earliest"
               .formatted(restarts.failures(), wait));
     }
-    program.requireUnchanged();
+    if (program != null) {
+      program.requireUnchanged();
+    }
     start();
     ChildMessage.Hello hello =
         ask(
@@ -399,7 +425,7 @@ public final class ProcessTrainer implements LocalTrainer {
 
   /** As logs call it. */
   private String name() {
-    return program.digest().substring(0, 12);
+    return program == null ? site.name() : program.digest().substring(0, 12);
   }
 
   /** Of a plan: it is never cancelled, and its bound is short. */

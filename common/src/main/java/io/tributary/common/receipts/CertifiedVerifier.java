@@ -9,14 +9,16 @@ import io.tributary.common.wire.v1.SignedStatement;
 import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
-import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.EdECPublicKey;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.List;
+import org.bouncycastle.crypto.params.Ed25519PublicKeyParameters;
+import org.bouncycastle.crypto.signers.Ed25519Signer;
 
 /**
  * Verifies what a receipt signer of one federation signed while its certificate was in date: by the
@@ -37,6 +39,8 @@ public final class CertifiedVerifier implements StatementVerifier {
 
   /** The certificate of the last statement, parsed: in a log they are all the same. */
   private volatile Parsed last = new Parsed(ByteString.EMPTY, null);
+
+  private volatile X509Certificate trusted; // the last whose path led to the root
 
   private record Parsed(ByteString bytes, X509Certificate certificate) {}
 
@@ -90,12 +94,17 @@ public final class CertifiedVerifier implements StatementVerifier {
 
   private static boolean holds(PublicKey key, ByteString domain, SignedStatement statement) {
     try {
-      Signature verifier = Signature.getInstance(Ed25519ReceiptSigner.ALGORITHM);
-      verifier.initVerify(key);
-      verifier.update(domain.toByteArray());
-      verifier.update(statement.getBody().toByteArray());
-      return verifier.verify(statement.getSignature().toByteArray());
-    } catch (GeneralSecurityException e) {
+      // Bouncy Castle's, as in the signer: the JDK's is much slower.
+      Ed25519Signer verifier = new Ed25519Signer();
+      byte[] encoded = key.getEncoded(); // ends with the point
+      verifier.init(
+          false,
+          new Ed25519PublicKeyParameters(
+              encoded, encoded.length - Ed25519PublicKeyParameters.KEY_SIZE));
+      byte[] text = domain.concat(statement.getBody()).toByteArray();
+      verifier.update(text, 0, text.length);
+      return verifier.verifySignature(statement.getSignature().toByteArray());
+    } catch (IllegalArgumentException e) {
       return false; // a key or signature outside its range is no better than a wrong one
     }
   }
@@ -142,7 +151,12 @@ public final class CertifiedVerifier implements StatementVerifier {
 
   private void requireTrusted(X509Certificate certificate, Instant time) throws StatementException {
     try {
-      Certificates.validate(root, List.of(certificate), time);
+      if (certificate.equals(trusted)) {
+        certificate.checkValidity(Date.from(time)); // all of the path that depends on the time
+      } else {
+        Certificates.validate(root, List.of(certificate), time);
+        trusted = certificate;
+      }
     } catch (GeneralSecurityException refusal) {
       throw new StatementException(
           "the signer's certificate " + reason(certificate, time), refusal);

@@ -165,4 +165,10 @@ public final class ImportedModels {
           Kind.FAILED, parent + " cannot be listed (" + e + "): check its permissions", e);
     }
   }
+
+  /** Copies a model into this home, unless it is there. */
+  public void take(ModelDirectory model) {
+    var unused =
+        among(directories(directory), model.description().digest()).orElseGet(() -> keep(model));
+  }
 }

@@ -65,6 +65,9 @@ final class ClusterDriver implements RemoteSum {
               + rule.name()
               + " needs single updates side by side, and a cluster only adds them: use one of the"
               + " three means";
+    } else if (options.data() instanceof TrainerProcesses) {
+      why =
+          "a cluster starts no trainer in another language: take a model of Tributary's, or --network";
     } else if (options.job().protectsRecords()) {
       why =
           "a cluster trains a lost update again, and the secret noise of privacy.protect record"

@@ -15,6 +15,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingEngine;
@@ -40,7 +41,8 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /** What a simulation deals to its sites: texts, or the rows of a table. */
-public sealed interface SimulatedData {
+public sealed interface SimulatedData
+    permits SimulatedData.Given, SimulatedData.Texts, SimulatedData.TableRows, TrainerProcesses {
   /**
    * One site's share.
    *
@@ -165,13 +167,20 @@ public sealed interface SimulatedData {
     public SortedMap<SiteName, Site> deal(
         JobSpec job, Partition partition, int sites, int threads) {
       SortedMap<SiteName, Site> dealt = new TreeMap<>();
+      shares(job, partition, sites)
+          .forEach((name, rows) -> dealt.put(name, site(job, rows, threads)));
+      return dealt;
+    }
+
+    /** Each site's rows, ascending. */
+    SortedMap<SiteName, int[]> shares(JobSpec job, Partition partition, int sites) {
+      SortedMap<SiteName, int[]> dealt = new TreeMap<>();
       List<List<Integer>> classes = classes(job);
       if (partition instanceof Partition.ByFile) {
         Set<String> taken = new HashSet<>();
         naturalSites()
             .forEach(
-                (name, rows) ->
-                    dealt.put(FileSites.unique(name, taken), site(job, rows.stream(), threads)));
+                (name, rows) -> dealt.put(FileSites.unique(name, taken), ascending(rows.stream())));
         if (dealt.size() != sites) {
           throw new UserErrorException(
               UserErrorException.Kind.USAGE,
@@ -185,10 +194,8 @@ public sealed interface SimulatedData {
       for (int i = 0; i < sites; i++) {
         dealt.put(
             Partition.siteName(i, sites),
-            site(
-                job,
-                Stream.generate(draws.get()).limit(rows * (i + 1) / sites - rows * i / sites),
-                threads));
+            ascending(
+                Stream.generate(draws.get()).limit(rows * (i + 1) / sites - rows * i / sites)));
       }
       return dealt;
     }
@@ -197,7 +204,7 @@ public sealed interface SimulatedData {
     private List<List<Integer>> classes(JobSpec job) {
       IntStream rows = IntStream.range(0, table.rows());
       IntFunction<Float> label;
-      if (network == null) {
+      if (job.modelConfig() instanceof TableConfig) {
         TableReading reading =
             new TableReading(table, rows, job.data().features(), job.data().label());
         if (!job.protectsRecords()) {
@@ -217,8 +224,11 @@ public sealed interface SimulatedData {
               return values[values.length - 1];
             };
       } else {
-        IntFunction<String> words =
-            table.texts(table.column(numbers(job).label(), "data.label.name"));
+        int column = table.column(label(job), "data.label.name");
+        IntFunction<String> words = table.texts(column);
+        if (network == null && table.columns().get(column).numbers().getCount() == 0) {
+          return List.copyOf(grouped(rows, words).values());
+        }
         List<String> names = job.data().classes();
         label =
             row ->
@@ -239,6 +249,15 @@ public sealed interface SimulatedData {
           .toList();
     }
 
+    /** The job's, or else the last column. */
+    private String label(JobSpec job) {
+      return job.data().label() != null
+          ? job.data().label().name()
+          : table.names().stream()
+              .filter(name -> !name.equals(siteColumn))
+              .reduce(siteColumn, (earlier, later) -> later);
+    }
+
     private NumericSource numbers(JobSpec job) {
       List<String> features = new ArrayList<>(table.names());
       features.remove(siteColumn);
@@ -247,16 +266,16 @@ public sealed interface SimulatedData {
             UserErrorException.Kind.USAGE,
             table.source().path() + " needs columns of numbers and a label");
       }
-      String label =
-          job.data().label() == null
-              ? features.get(features.size() - 1)
-              : job.data().label().name();
+      String label = label(job);
       features.removeIf(label::equals);
       return new NumericSource(table.source().path(), label, features.stream().distinct().toList());
     }
 
-    private Site site(JobSpec job, Stream<Integer> dealt, int threads) {
-      int[] rows = dealt.mapToInt(row -> row).sorted().toArray();
+    private static int[] ascending(Stream<Integer> rows) {
+      return rows.mapToInt(row -> row).sorted().toArray();
+    }
+
+    private Site site(JobSpec job, int[] rows, int threads) {
       LocalTrainer trainer =
           network == null
               ? new ModelTrainer(null, new SiteData(table, rows))

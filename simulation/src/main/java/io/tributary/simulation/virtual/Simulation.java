@@ -15,6 +15,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SiteCertificates;
+import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.LogEntry;
@@ -35,6 +36,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.ImportedModels;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -177,6 +179,9 @@ public final class Simulation {
         JobRow run = known.get();
         String outcome = run.state().name().toLowerCase(java.util.Locale.ROOT);
         return result(outcome, run.reason().isEmpty() ? null : run.reason(), null, 0);
+      }
+      if (known.isEmpty() && options.initialWeights() != null) {
+        ImportedModels.of(home.path()).take(new ModelDirectory(options.initialWeights()));
       }
       return federate(sites, plans, out, home, ledger, tables);
     }

@@ -23,6 +23,7 @@ import java.util.List;
  * @param out the directory that holds everything; goes on from what is there
  * @param attack who lies, and how
  * @param masks whether a masked job's masks are put in; the model is the same without them
+ * @param initialWeights the directory of the model that the job starts from; or null
  */
 public record SimulationOptions(
     JobSpec job,
@@ -35,7 +36,8 @@ public record SimulationOptions(
     int threadsPerWorker,
     Path out,
     Attack attack,
-    boolean masks) {
+    boolean masks,
+    Path initialWeights) {
   /** Masks are left out. */
   public SimulationOptions(
       JobSpec job,
@@ -59,7 +61,8 @@ public record SimulationOptions(
         threadsPerWorker,
         out,
         attack,
-        false);
+        false,
+        null);
   }
 
   /** Most workers. */
@@ -130,7 +133,8 @@ public record SimulationOptions(
         threadsPerWorker,
         otherOut,
         otherAttack,
-        masks);
+        masks,
+        initialWeights);
   }
 
   /** The same with the masks put in, or left out. */
@@ -146,6 +150,7 @@ public record SimulationOptions(
         threadsPerWorker,
         out,
         attack,
-        putIn);
+        putIn,
+        initialWeights);
   }
 }

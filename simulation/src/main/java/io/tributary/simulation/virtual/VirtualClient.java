@@ -17,6 +17,7 @@ import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -245,8 +246,9 @@ final class VirtualClient implements LocalTrainer {
           if (e.getCause() instanceof TaskRefusedException refused) {
             return new Ending.Refused<>(refused.getMessage());
           }
-          if (e.getCause() instanceof UncheckedIOException cluster) {
-            throw cluster;
+          if (e.getCause() instanceof UncheckedIOException
+              || e.getCause() instanceof UserErrorException) {
+            throw (RuntimeException) e.getCause(); // of a cluster, or a trainer's process
           }
           throw new IllegalStateException("site " + name + " failed in " + task, e.getCause());
         }

@@ -1,0 +1,955 @@
+"""Tributary from Python: simulate a federation, steer a real one, or train at a site. See docs/python.md.
+
+    class MyTrainer:
+        def model(self): ...                     # a torch Module, a scikit-learn estimator, or a dict of arrays
+        def train(self, model, data, task): ...  # changes the model; task.batches(), task.learning_rate
+        def evaluate(self, model, data): ...     # the mean loss, or {"loss": ..., "accuracy": ...}
+
+    run = tributary.simulate({"rounds": 10}, 20, trainer=MyTrainer, data=(x, y))
+
+This file needs the standard library only. Trainers, and models as arrays, need NumPy.
+"""
+
+import base64
+import contextlib
+import copy
+import csv
+import dis
+import functools
+import hashlib
+import http.client
+import importlib.metadata
+import inspect
+import itertools
+import json
+import math
+import mmap
+import operator
+import os
+import queue
+import random
+import re
+import select
+import shutil
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import traceback
+import urllib.parse
+import warnings
+from pathlib import Path
+
+__all__ = ["simulate", "serve", "save", "Federation", "Run", "Task", "Error", "TrainerError", "Refused"]
+
+_ANSWER_SECONDS = 20  # of a coordinator
+_AWAY_SECONDS = 120  # for which `follow` waits for a coordinator that restarts
+_MOST_CLASSES = 2000  # more labels are dealt as numbers: by their tenths
+_MOST_WORKERS = 256
+
+
+class Error(Exception):
+    """Says what is wrong, and what to do."""
+
+
+class TrainerError(Error):
+    """The trainer failed. The text has its own traceback; `site` and `round` say where."""
+
+    def __init__(self, message, site=None, round=None):
+        super().__init__(message)
+        self.site, self.round = site, round
+
+
+class Refused(Exception):
+    """A trainer raises it to refuse a task. The reason travels to the coordinator: put no data in it."""
+
+
+class _Cancelled(BaseException):
+    pass
+
+
+def _numpy():
+    try:
+        import numpy
+    except ImportError:
+        raise Error("models are NumPy arrays, and NumPy is missing: pip install numpy") from None
+    return numpy
+
+
+def _command():
+    stated = os.environ.get("TRIBUTARY")
+    places = [Path(__file__).resolve()]
+    with contextlib.suppress(ImportError, TypeError):  # pip notes where the wheel lay
+        url = json.loads(importlib.metadata.distribution("tributary").read_text("direct_url.json"))["url"]
+        places.append(Path(urllib.parse.unquote(urllib.parse.urlsplit(url).path)))
+    homes = [place.parent.parent for place in places if place.parent.name == "python"]
+    homes = [home.parent if home.name == "examples" else home for home in homes]
+    beside = [home / below / "bin/tributary" for home in homes for below in ("", "cli/target/tributary")]
+    for candidate in [stated] if stated else beside + ["tributary"]:
+        if found := shutil.which(str(candidate)):
+            return found
+    raise Error(
+        f"the command {stated or 'tributary'} is not found. Unpack Tributary's archive, or build it in a checkout"
+        " by `mvn -DskipTests package` (into cli/target/tributary). Then put its bin/ on PATH, or set TRIBUTARY"
+        " to its bin/tributary"
+    )
+
+
+# ---- a trainer, its model and its data ----
+
+
+def _seed(seed):
+    random.seed(seed)
+    _numpy().random.seed(seed % 2**32)
+    if torch := sys.modules.get("torch"):
+        (torch if torch.cuda.is_initialized() else torch.default_generator).manual_seed(seed)
+
+
+@contextlib.contextmanager
+def _repeatable(threads):
+    """Fixes the number of threads, on which the bits depend. The caller gets his generators back."""
+    with contextlib.ExitStack() as undo:
+        undo.callback(random.setstate, random.getstate())
+        undo.callback(_numpy().random.set_state, _numpy().random.get_state())
+        if torch := sys.modules.get("torch"):
+            undo.callback(torch.set_rng_state, torch.get_rng_state())
+            undo.callback(torch.set_num_threads, torch.get_num_threads())
+            torch.set_num_threads(threads)
+        with contextlib.suppress(ImportError):
+            undo.enter_context(importlib.import_module("threadpoolctl").threadpool_limits(threads))
+        yield
+
+
+class _Model:
+    """A trainer's model as float32 arrays by name, whichever library holds it."""
+
+    def __init__(self, trainer, seed, shares=()):
+        _seed(seed)
+        self.trainer = trainer() if isinstance(trainer, type) else trainer
+        for method in ("model(self)", "train(self, model, data, task)", "evaluate(self, model, data)"):
+            try:
+                inspect.signature(getattr(self.trainer, method.split("(")[0])).bind(*range(method.count(",")))
+            except (AttributeError, TypeError):
+                raise Error(f"the trainer {type(self.trainer).__name__} needs a method {method}") from None
+        self.first = model = self.trainer.model()
+        self.torch = sys.modules["torch"] if hasattr(model, "state_dict") else None
+        self.frozen = set()
+        if self.torch:
+            self.first = model = copy.deepcopy(model)  # the caller's own module stays as it is
+            state = model.state_dict(keep_vars=True)
+            self.frozen = {n for n, t in state.items() if isinstance(t, self.torch.nn.Parameter) and not t.requires_grad}
+            self.counters = {n: t.clone() for n, t in state.items() if not t.is_floating_point()}
+        elif hasattr(model, "get_params"):
+            self.first = model = copy.deepcopy(model)
+            self._shape_estimator(model, [share for share in shares if isinstance(share, tuple)])
+        elif isinstance(model, dict):
+            self.first = model = {name: _numpy().array(value, "f4") for name, value in model.items()}
+        self.shapes = {name: tuple(value.shape) for name, value in self._tensors(model).items()}
+        if not self.shapes:
+            raise Error(
+                f"model() returned a {type(model).__name__} without parameters that can be averaged: return a torch"
+                " Module, a dict of arrays, or a scikit-learn estimator that has coef_ or coefs_"
+            )
+
+    def _shape_estimator(self, model, shares):
+        """An estimator has parameters only after a fit. One on zeros tells it the shapes and the classes."""
+        np = _numpy()
+        if shares and not self._tensors(model):
+            labels = np.concatenate([np.asarray(share[-1]) for share in shares])
+            classifies = sys.modules["sklearn.base"].is_classifier(model)
+            labels = np.unique(labels) if classifies else np.zeros((2, *labels.shape[1:]))
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore")
+                model.fit(_take(shares[0][0], np.zeros(len(labels), int)) * 0, labels)
+        if hasattr(model, "warm_start") and not hasattr(model, "coefs_"):
+            model.warm_start = True  # or fit() would forget the round's model
+
+    def _tensors(self, model):
+        """The model's own arrays: to write into them changes it."""
+        if self.torch:
+            return {name: tensor for name, tensor in model.state_dict().items() if tensor.is_floating_point()}
+        if isinstance(model, dict):
+            return model
+        tensors = {}
+        for name, value in sorted(getattr(model, "__dict__", {}).items()):
+            if name in ("coefs_", "intercepts_"):
+                tensors.update((f"{name}{layer}", array) for layer, array in enumerate(value))
+            elif name in ("coef_", "intercept_"):
+                tensors[name] = vars(model)[name] = _numpy().asarray(value)
+        return tensors
+
+    def arrays(self, model):
+        np, tensors, arrays = _numpy(), self._tensors(model), {}
+        for name, shape in self.shapes.items():
+            array = arrays[name] = np.asarray(tensors[name].cpu().float() if self.torch else tensors[name], "<f4")
+            if array.shape != shape:
+                raise Error(f"{name} has the shape {array.shape} but had {shape}. If a site lacks a class, use partial_fit")
+            if not np.isfinite(array).all():
+                raise Error(f"{name} holds NaN or infinity: lower the learning rate, or scale the data")
+        return arrays
+
+    def holding(self, arrays, training=False):
+        """The model with these values, and with nothing of the task before."""
+        model = self.first if self.torch else copy.deepcopy(self.first)
+        for name, tensor in self._tensors(model).items():
+            values = arrays[name].reshape(self.shapes[name])
+            tensor[...] = self.torch.from_numpy(values) if self.torch else values
+        if self.torch:
+            if self.counters:
+                model.load_state_dict(self.counters, strict=False)
+            model.zero_grad(set_to_none=True)
+            model.train(training)
+        return model
+
+    def layout(self, program):
+        tensors = [{"name": n, "shape": s or (1,), "trainable": n not in self.frozen} for n, s in self.shapes.items()]
+        return {"program": program, "tensors": tensors}
+
+    def save(self, directory, program):
+        weights = b"".join(array.tobytes() for array in self.arrays(self.first).values())
+        digest = hashlib.sha256(weights).hexdigest()
+        directory.mkdir(parents=True)
+        (directory / f"{digest}.f32").write_bytes(weights)
+        about = {"format-version": 1, "run": "python", "round": 0, "digest": digest, "external": self.layout(program)}
+        (directory / "model.json").write_text(json.dumps(about))
+        return digest
+
+
+def _unflatten(flat, tensors):
+    sizes = [math.prod(tensor["shape"]) for tensor in tensors]
+    ends = itertools.accumulate(sizes)
+    return {t["name"]: flat[end - size : end].reshape(t["shape"]) for t, size, end in zip(tensors, sizes, ends)}
+
+
+def _count(data):
+    if isinstance(data, tuple):
+        counts = [_count(part) for part in data]
+        if len(set(counts)) != 1:
+            raise Error(f"the parts of the data have {counts} rows: give each as many")
+        return counts[0]
+    if isinstance(data, (str, dict)) or not hasattr(data, "__getitem__"):
+        raise Error(f"the data is a {type(data).__name__}: give a tuple of arrays such as (x, y), or a torch Dataset")
+    return data.shape[0] if hasattr(data, "shape") else len(data)
+
+
+def _take(data, rows):
+    if isinstance(data, tuple):
+        return tuple(_take(part, rows) for part in data)
+    if hasattr(data, "shape"):
+        return getattr(data, "iloc", data)[rows]
+    if isinstance(data, list) or "torch" not in sys.modules:
+        return [data[row] for row in rows]
+    return sys.modules["torch"].utils.data.Subset(data, rows.tolist())
+
+
+@functools.lru_cache(1)
+def _lots(seed, count):
+    return _numpy().random.default_rng(seed % 2**64).random(count)
+
+
+def _split(data, job, rows=None):
+    """What a site trains on, and what it holds out: by seed and row number, so alike in all partitions."""
+    if isinstance(data, dict) and set(data) == {"train", "test"}:
+        return data["train"], data["test"]
+    rows = _numpy().arange(_count(data)) if rows is None else _numpy().array(rows, int)
+    if len(rows) < 2:
+        raise Refused("a site needs 2 examples: one to train on, one to evaluate")
+    lots = _lots(job["seed"], _count(data))[rows]
+    held = lots < job["data"]["held-out-share"]
+    held[lots.argmin()], held[lots.argmax()] = True, False
+    return _take(data, rows[~held]), _take(data, rows[held])
+
+
+class Task:
+    """One training at one site: `site`, `round`, `seed`, `learning_rate`, `batch_size`, `steps`, and the whole `job`."""
+
+    def __init__(self, site, job, order, data, steps, progress):
+        self.site, self.job, self.steps, self.batch_size = site, job, steps, job["local"]["batch-size"]
+        self.round, self.seed, self.learning_rate = order["round"], order["seed"], order["learning-rate"]
+        self._data, self._progress = data, progress
+
+    def batches(self):
+        """The job's steps or epochs over this site's data. Each epoch has a new order."""
+        count, order = _count(self._data), _numpy().random.default_rng(self.seed)
+        epochs = map(order.permutation, itertools.repeat(count))
+        batches = (rows[at : at + self.batch_size] for rows in epochs for at in range(0, count, self.batch_size))
+        for step, rows in zip(range(self.steps), batches):
+            self.progress(step)
+            batch = _take(self._data, rows)
+            if type(batch).__name__ == "Subset":
+                batch = sys.modules["torch"].utils.data.default_collate([batch[i] for i in range(len(rows))])
+            yield batch
+
+    def progress(self, done):
+        """For a loop of your own: says how many of `steps` are done, and leaves a cancelled task."""
+        self._progress(min(int(done), self.steps), self.steps)
+
+
+class _Pipes:
+    """A trainer's end of the process protocol (docs/protocol.md, part 2)."""
+
+    def __init__(self, incoming, outgoing, model, shares, heard=lambda *event: None):
+        self.incoming, self.outgoing, self.model, self.shares, self.heard = incoming, outgoing, model, shares, heard
+        self.site = self.round = None
+        self.pending, self.spoke = bytearray(), 0
+
+    def hear(self):
+        while b"\n" not in self.pending:
+            self.pending += self.incoming(True) or b'{"bye":{}}\n'
+        line, _, self.pending = self.pending.partition(b"\n")
+        return json.loads(line).popitem()
+
+    def say(self, word, body):
+        os.write(self.outgoing, json.dumps({word: body}, allow_nan=False).encode() + b"\n")
+        self.spoke = time.monotonic()
+
+    def progress(self, done, total):
+        if time.monotonic() - self.spoke > 0.1:
+            if self.pending or self.incoming(False):  # during a task only `cancel` comes, or the end
+                raise _Cancelled()
+            self.say("progress", {"done": done, "total": total})
+
+    def serve(self, software):
+        for word, body in iter(self.hear, ("bye", {})):
+            self.round = body.get("round")
+            try:
+                if word == "hello":
+                    self.files = body
+                    self.say("hello", {"version": 1, "software": software[:100]})
+                elif word != "cancel":
+                    self.say(*{"plan": self.plan, "train": self.train, "evaluate": self.evaluate}[word](body))
+            except Refused as refusal:
+                self.say("refused", {"reason": str(refusal).strip()[:150] or "no reason given"})
+            except _Cancelled:
+                self.say("cancelled", {})
+
+    def plan(self, body):
+        self.job, self.tensors, self.site = body["job"], body["tensors"], body.get("site", {}).get("name")
+        offered = {tensor["name"]: tuple(tensor["shape"]) for tensor in self.tensors}
+        if offered != {name: shape or (1,) for name, shape in self.model.shapes.items()}:
+            raise Refused("the job's tensors are not those of this trainer's model")
+        self.training, self.held_out = self.shares(self.job, body.get("site"))
+        count, local = _count(self.training), self.job["local"]
+        if not count or not _count(self.held_out):
+            raise Refused("a site needs examples to train on, and others to evaluate")
+        self.steps = local.get("steps") or local["epochs"] * math.ceil(count / local["batch-size"])
+        return "planned", {"examples": count, "steps": self.steps, "held-out": _count(self.held_out)}
+
+    def parameters(self):
+        return _unflatten(_numpy().fromfile(self.files["parameters"], "<f4"), self.tensors)
+
+    def train(self, order):
+        old = self.parameters()
+        model = self.model.holding(old, training=True)
+        _seed(order["seed"])
+        task = Task(self.site, self.job, order, self.training, self.steps, self.progress)
+        loss = self.model.trainer.train(model, self.training, task)
+        if isinstance(loss, type(model)) and (not isinstance(loss, dict) or loss.keys() == model.keys()):
+            model, loss = loss, None
+        new = self.model.arrays(model)
+        with open(self.files["update"], "r+b") as update:
+            for name in (tensor["name"] for tensor in self.tensors if tensor["trainable"]):
+                update.write((new[name] - old[name]).tobytes())
+        self.heard(self.site, self.round, None)
+        metrics = {} if loss is None else {"training-loss": _numbers("train", loss)["loss"]}
+        return "trained", {"examples": _count(self.training), "metrics": metrics}
+
+    def evaluate(self, order):
+        model = self.model.holding(self.parameters())
+        _seed(order["round"])
+        with self.model.torch.no_grad() if self.model.torch else contextlib.nullcontext():
+            means = _numbers("evaluate", self.model.trainer.evaluate(model, self.held_out))
+        loss, count = means.pop("loss"), _count(self.held_out)
+        if loss < 0:
+            raise Error(f"evaluate returned the loss {loss}, but a loss is 0 or more: add a constant")
+        self.heard(self.site, self.round, means)
+        return "evaluated", {"loss-total": loss * count, "examples": count}
+
+
+def _numbers(method, result):
+    with contextlib.suppress(TypeError, ValueError, KeyError, RuntimeError):
+        named = result if isinstance(result, dict) else {"loss": result}
+        numbers = {str(name): float(value.item() if hasattr(value, "item") else value) for name, value in named.items()}
+        if math.isfinite(numbers["loss"]):
+            return numbers
+    raise Error(f'{method} returned {result!r:.200}: return a finite mean loss, or numbers by name with "loss" among them')
+
+
+def serve(trainer, data):
+    """Trains for the real site that has started this process. `data` may be a function of the job."""
+    outgoing, lines = os.dup(1), queue.SimpleQueue()
+    os.dup2(2, 1)  # whatever anybody prints must not get between the messages
+
+    def read():
+        for piece in iter(lambda: os.read(0, 1 << 16), b""):
+            lines.put(piece)
+        os._exit(0)  # the site is gone: nobody wants what is being computed
+
+    threading.Thread(target=read, daemon=True).start()
+    _Pipes(
+        lambda wait: lines.get() if wait else not lines.empty(),
+        outgoing,
+        _Model(trainer, 0, [data]),
+        lambda job, site: _split(data(job) if callable(data) else data, job),
+    ).serve(Path(sys.argv[0]).stem)
+
+
+def _program(trainer):
+    try:
+        file = inspect.getfile(trainer if isinstance(trainer, type) else type(trainer))
+        return hashlib.sha256(Path(file).read_bytes()).hexdigest()
+    except (TypeError, OSError):
+        raise Error("real sites agree on the file of a trainer: move the class into a file, and import it") from None
+
+
+def save(trainer, directory, seed=0):
+    """Writes the trainer's first model as a model directory. Returns its digest, for `model.initial-weights`."""
+    with _repeatable(1):
+        return _Model(trainer, seed).save(Path(directory), _program(trainer))
+
+
+# ---- jobs and results ----
+
+
+def _keys(value):
+    """Python's learning_rate is the job's learning-rate."""
+    if isinstance(value, dict):
+        named = {str(key).replace("_", "-"): part for key, part in value.items()}
+        return {key: part if key == "class-weights" else _keys(part) for key, part in named.items()}
+    if isinstance(value, (list, tuple)):
+        return [_keys(part) for part in value]
+    return value.tolist() if hasattr(value, "tolist") else value
+
+
+def _job_text(job, model=None, **defaults):
+    if not isinstance(job, dict):
+        try:
+            text = Path(job).read_text(encoding="utf-8")
+        except (OSError, TypeError) as failure:
+            raise Error(f"the job is a dict, or the name of a YAML file: {failure}") from None
+        if model and re.search(r"(?m)^model\s*:", text):
+            raise Error(f"{job} states a model, and the trainer has one too: leave one of them out")
+        return text + (f"\nmodel: {json.dumps(model)}\n" if model else "")
+    job = _keys(job)
+    if model:
+        defaults["local"] = {"learning-rate": 0.1, "batch-size": 32}
+        if "steps" not in job.get("local", {}):
+            defaults["local"]["epochs"] = 1
+        job["model"] = {**job.get("model", {}), **model}
+    for key, default in defaults.items():
+        stated = job.setdefault(key, default)
+        job[key] = {**default, **stated} if isinstance(default, dict) and isinstance(stated, dict) else stated
+    return json.dumps(job)
+
+
+def _scores(part):
+    scores = {name: value for name, value in part.get("scores", {}).items() if isinstance(value, float)}
+    return {"loss": part.get("loss"), **{re.sub("[A-Z]", r"_\g<0>", k).lower(): v for k, v in scores.items()}}
+
+
+def _site_rows(record, own):
+    at, sites = record["round"], record.get("heldOut", {}).get("sites", [])
+    return [
+        {**_scores(s), **own.get((s["site"], at), {}), "round": at, "site": s["site"], "examples": s["exampleCount"]}
+        for s in sites
+        if "loss" in s
+    ]
+
+
+def _row(record, own):
+    states = [site["state"] for site in record["sites"]]
+    row = {"round": record["round"], "updates": states.count("folded"), "dropped": states.count("dropped")}
+    row.update(_scores(record.get("heldOut", {})))
+    means = {}
+    for site in _site_rows(record, own):
+        for name, value in own.get((site["site"], site["round"]), {}).items():
+            means.setdefault(name, []).append((value, site["examples"]))
+    for site in record["sites"]:
+        if "training-loss" in site.get("metrics", {}):
+            means.setdefault("training_loss", []).append((site["metrics"]["training-loss"], site["weight"]))
+    for name, pairs in means.items():
+        pairs = [pair for pair in pairs if not math.isnan(pair[0])] or pairs
+        row.setdefault(name, sum(value * count for value, count in pairs) / sum(count for _, count in pairs))
+    return row
+
+
+def _line(row):
+    return "  ".join(f"{name} {value:.4f}" if isinstance(value, float) else f"{name} {value}" for name, value in row.items())
+
+
+class Run:
+    """What a job has done.
+
+    rounds: a dict for each round, from 0. by_site: a dict for each site and round. records: all that the
+    coordinator wrote down. digest: SHA-256 of the model. model: the trainer's own, trained (of `simulate`).
+    """
+
+    def __init__(self, records, own, digest, fetch):
+        self.records, self.digest, self.model, self._fetch = records, digest, None, fetch
+        self.rounds = [_row(record, own) for record in records if record["outcome"] != "aborted"]
+        self.by_site = [row for record in records for row in _site_rows(record, own)]
+
+    def __getitem__(self, column):
+        """One column of `rounds` as a list: run["loss"]."""
+        columns = {name: None for row in self.rounds for name in row}
+        if self.rounds and column not in columns:
+            raise KeyError(f"{column!r} is none of {', '.join(columns)}")
+        return [row.get(column) for row in self.rounds]
+
+    def frame(self, by_site=False):
+        """`rounds`, or `by_site`, as a data frame. Without pandas it is the plain list."""
+        rows = self.by_site if by_site else self.rounds
+        try:
+            import pandas
+        except ImportError:
+            return rows
+        index = ["round", "site"] if by_site else ["round"]
+        return pandas.DataFrame(rows, columns=None if rows else index).set_index(index)
+
+    @functools.cached_property
+    def weights(self):
+        """The model as NumPy arrays by name."""
+        weights, tensors = self._fetch()
+        if hashlib.sha256(weights).hexdigest() != self.digest:
+            raise Error(f"the weights are not those of model {self.digest}: their file is damaged, or the job has moved on")
+        return _unflatten(_numpy().frombuffer(weights, "<f4").copy(), tensors)
+
+    def __repr__(self):
+        return f"<Run {_line(self.rounds[-1]) if self.rounds else 'without rounds'}  model {str(self.digest)[:12]}>"
+
+
+class Federation:
+    """A running coordinator.
+
+    Federation("https://HOST:7443", identity=DIR) with the directory of `tributary certs issue --operator NAME`;
+    by default $TRIBUTARY_IDENTITY, or ~/.tributary. On its machine also Federation("http://127.0.0.1:7444", token=…).
+    """
+
+    def __init__(self, url, identity=None, token=None):
+        self.url, parts = url, urllib.parse.urlsplit(url)
+        self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
+        if parts.scheme == "https" and parts.hostname:
+            own = Path(identity or os.environ.get("TRIBUTARY_IDENTITY") or "~/.tributary").expanduser()
+            try:
+                tls = ssl.create_default_context(cafile=own / "ca.pem")
+                tls.load_cert_chain(own / "person.pem", own / "person-key.pem")
+            except OSError as failure:
+                raise Error(
+                    f"{own} is no identity ({failure}): `tributary certs issue --operator NAME` makes the directory"
+                ) from None
+            tls.set_alpn_protocols(["http/1.1"])
+            self._dial = functools.partial(http.client.HTTPSConnection, parts.hostname, parts.port or 7443, context=tls)
+        elif parts.scheme == "http" and parts.hostname in ("127.0.0.1", "localhost", "::1"):
+            self._dial = functools.partial(http.client.HTTPConnection, parts.hostname, parts.port or 7444)
+        else:
+            raise Error(f"the address is {url} but must be https://HOST:PORT, or http:// for this machine")
+
+    def _ask(self, method, *path, body=None):
+        target = "/v1/" + "/".join(urllib.parse.quote(str(part), safe="") for part in path)
+        try:
+            with contextlib.closing(self._dial(timeout=_ANSWER_SECONDS)) as connection:
+                connection.request(method, target, body and body.encode(), self._headers)
+                response = connection.getresponse()
+                answer = json.load(response)
+                if response.status == 503:
+                    raise ConnectionError(answer["error"])
+        except (OSError, ValueError, http.client.HTTPException) as failure:
+            raise Error(f"no answer from {self.url} ({failure}): does it run, and is the identity its own?") from failure
+        if response.status >= 300:
+            raise Error(f"{answer['error']} (status {response.status})")
+        return answer
+
+    def jobs(self):
+        """A dict for each job, oldest first."""
+        return self._ask("GET", "jobs")
+
+    def sites(self):
+        """A dict for each site that is connected or ejected."""
+        return self._ask("GET", "sites")
+
+    def submit(self, job, trainer=None):
+        """Submits a dict or a YAML file, and returns the job's name. A trainer gives it its `model`."""
+        block = None
+        if trainer is not None:
+            with _repeatable(1):
+                model = _Model(trainer, 0)
+            block = {"external": model.layout(_program(trainer))}
+            if not (isinstance(job, dict) and "initial-weights" in _keys(job).get("model", {})):
+                for tensor, values in zip(block["external"]["tensors"], model.arrays(model.first).values()):
+                    if not tensor["trainable"]:
+                        raise Error(f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/python.md")
+                    if (values == 1).all():
+                        tensor["initial"] = "ones"
+                    elif values.any():
+                        tensor["deviation"] = float(f"{(values**2).mean() ** 0.5:.3g}")
+                print("The first weights are drawn anew. tributary.save keeps pretrained ones.", file=sys.stderr)
+        return self._ask("POST", "jobs", body=_job_text(job, block))["job"]
+
+    def pause(self, job):
+        """Holds a job back."""
+        return self._ask("POST", "jobs", job, "pause")
+
+    def resume(self, job):
+        """Lets a paused job go on."""
+        return self._ask("POST", "jobs", job, "resume")
+
+    def stop(self, job):
+        """Ends a job for good."""
+        return self._ask("POST", "jobs", job, "stop")
+
+    def _records(self, job, first):
+        records = []
+        while more := self._ask("GET", "jobs", job, "rounds", first + len(records)):
+            records += more
+        return records
+
+    def follow(self, job, quiet=False):
+        """Prints each round until the job ends, and returns its `Run`. Ctrl-C leaves the job running."""
+        seen, heard, last = 0, None, None
+        while True:
+            try:
+                about = self._ask("GET", "jobs", job)
+                state, status, heard = about["job"]["state"], about["status"], time.monotonic()
+                for record in self._records(job, seen):
+                    seen += 1
+                    if not quiet and record["outcome"] != "aborted":
+                        print(_line(_row(record, {})), flush=True)
+                news = status.get("reason") or ("waits for sites" if "waiting" in status else state)
+            except Error as failure:
+                if not failure.__cause__ or heard is None or time.monotonic() - heard > _AWAY_SECONDS:
+                    raise
+                state, news = None, f"no answer; trying for {_AWAY_SECONDS} s"
+            if state == "failed":
+                raise Error(f"job {job} failed: {news}")
+            if news != last and not quiet:
+                print(f"job {job}: {news}", flush=True)
+            if state in ("completed", "stopped"):
+                return self.results(job)
+            last = news
+            time.sleep(1)
+
+    def results(self, job):
+        """The job's `Run` so far. Its weights are fetched when they are read."""
+
+        def fetch():
+            tensors, weights = self._ask("GET", "jobs", job, "tensors"), bytearray()
+            while piece := self._ask("GET", "jobs", job, "weights", len(weights)):
+                weights += base64.b64decode(piece)
+            return weights, tensors
+
+        digest = self._ask("GET", "jobs", job)["job"].get("modelDigest")
+        return Run(self._records(job, 0), {}, digest, fetch)
+
+
+# ---- simulations ----
+
+# Tributary starts this as a trainer. It hands its pipes to a worker, which has the caller's classes and data
+# already, also those of a notebook; and it lives as long as that worker serves.
+_HANDOVER = (
+    "import socket,sys;s=socket.socket(socket.AF_UNIX);s.connect(sys.argv[1]);socket.send_fds(s,[b'.'],[0,1]);s.recv(1)"
+)
+
+
+def _fingerprint(thing, digest, modules, seen):
+    """Hashes arrays, plain values, and the trainer's code with what it names: `out` must not mix two studies."""
+    if thing is None or isinstance(thing, (int, float, str, bytes, Path)):
+        return digest.update(repr(thing).encode() + b",")
+    if id(thing) in seen:
+        return None
+    seen[id(thing)], parts = thing, ()
+    if isinstance(thing, (dict, list, tuple, set, frozenset)):
+        parts = thing.items() if isinstance(thing, dict) else thing if hasattr(thing, "index") else sorted(thing, key=repr)
+    elif inspect.iscode(thing):
+        parts = thing.co_code, thing.co_names, thing.co_consts
+    elif inspect.isfunction(thing) and thing.__module__ in modules:
+        codes = [thing.__code__]
+        for code in codes:
+            codes += filter(inspect.iscode, code.co_consts)
+        steps = [step for code in codes for step in dis.get_instructions(code) if step.opname == "LOAD_GLOBAL"]
+        parts = [thing.__globals__.get(step.argval) for step in steps]
+        parts += [codes[0], thing.__defaults__, thing.__kwdefaults__, inspect.getclosurevars(thing).nonlocals]
+    elif inspect.isclass(thing) and thing.__module__ in modules:
+        parts = [*thing.__bases__, *(v for k, v in vars(thing).items() if callable(v) or not k.startswith("__"))]
+    elif inspect.isclass(thing) or inspect.isroutine(thing) or inspect.ismodule(thing):
+        parts = getattr(thing, "__name__", None), None if inspect.ismodule(thing) else getattr(thing, "__func__", None)
+    elif hasattr(thing, "__array__"):
+        if hasattr(thing, "detach"):
+            thing = (thing.float() if thing.is_floating_point() else thing).detach().cpu()
+        array = _numpy().ascontiguousarray(thing)
+        parts = array.shape, array.tolist() if array.dtype.hasobject else hashlib.sha256(array.view("u1")).digest()
+    elif type(thing).__module__ in modules or any(hasattr(thing, name) for name in ("__getitem__", "forward", "fit")):
+        parts = type(thing), getattr(thing, "__dict__", None)
+    for part in parts:
+        _fingerprint(part, digest, modules, seen)
+
+
+class _Simulation:
+    """One `tributary simulate`, and the workers that train for it. Whatever ends it ends them all."""
+
+    def __init__(self, scratch, out, quiet):
+        self.scratch, self.out, self.quiet = scratch, Path(out or scratch / "out").absolute(), quiet
+        self.model, self.java, self.forks = None, None, []
+        self.done = memoryview(mmap.mmap(-1, 8 * _MOST_WORKERS)).cast("q")  # tasks of each worker
+        self.records, self.own, self.read = [], {}, {}
+
+    def deal(self, sites, data, labels, options):
+        """Tributary deals rows by a table of their labels or sites. The data itself stays in this process."""
+        np, table, split = _numpy(), None, {}
+        if isinstance(sites, (dict, list)):
+            if data is not None or options["partition"] != "iid":
+                raise Error("the sites have their own data: leave out data= and partition=")
+            given = list(sites.values()) if isinstance(sites, dict) else sites
+            if isinstance(sites, dict):
+                table, options["site_column"] = [(f"{name}-", 0) for name in sites], "site"  # "na" is no gap
+        elif data is None:
+            raise Error("data= is missing: give (x, y) or a torch Dataset, or a dict with each site's data as sites")
+        else:
+            given, count = [data], _count(data)
+            if count < 2 * sites:
+                raise Error(f"the data has {count} rows, but {sites} sites need 2 each. Arrays go in a tuple: (x, y)")
+            if options["partition"] == "iid":
+                labels = np.zeros(count)
+            elif labels is None:
+                labels = data[-1] if isinstance(data, tuple) else getattr(data, "targets", None)
+            labels = np.squeeze(np.asarray([data[row][-1] for row in range(count)] if labels is None else labels))
+            if labels.shape != (count,):
+                raise Error(f"the labels have the shape {labels.shape}: give labels= with one for each of {count} rows")
+            classes, ranks = np.unique(labels, return_inverse=True)
+            whole = labels.dtype.kind != "f" or (classes % 1 == 0).all()
+            prefix = "c" if whole and len(classes) <= _MOST_CLASSES else ""
+            table = [(0, f"{prefix}{rank}") for rank in ranks.tolist()]
+        if table:
+            options["data"] = self.scratch / "data.csv"
+            with open(options["data"], "w", newline="", encoding="utf-8") as file:
+                csv.writer(file).writerows([("site", "label"), *table])
+
+        def shares(job, site):
+            if site["name"] not in split:
+                whole = data if data is not None else given[site["rows"][0] if table else site["index"]]
+                split[site["name"]] = _split(whole, job, None if data is None else site["rows"])
+            return split[site["name"]]
+
+        self.shares = shares
+        return given
+
+    def work(self, listener, worker, goes_on):
+        """Serves whoever hands pipes over. Returns the trainer's failure, if there is one."""
+
+        def heard(site, at, means):
+            self.done[worker] += 1
+            if means:
+                with open(self.out / "metrics.jsonl", "a") as file:
+                    file.write(f"\n{json.dumps([site, at, means])}\n")  # a kill may have cut the line before
+            if self.java is None:
+                sys.stdout.flush()
+
+        while goes_on():
+            try:
+                handover, _ = listener.accept()
+            except socket.timeout:
+                continue
+            with handover, contextlib.ExitStack() as undo:
+                incoming, outgoing = socket.recv_fds(handover, 1, 2)[1]
+                undo.callback(os.close, incoming)
+                undo.callback(os.close, outgoing)
+                waiting = select.poll()
+                waiting.register(incoming, select.POLLIN)
+                pipes = _Pipes(
+                    lambda wait: os.read(incoming, 1 << 16) if wait else waiting.poll(0), outgoing, self.model, self.shares, heard
+                )
+                try:
+                    pipes.serve("python")
+                except (Exception, SystemExit) as failure:
+                    told = traceback.TracebackException.from_exception(failure)
+                    told.stack[:] = [frame for frame in told.stack if frame.filename != __file__]
+                    if isinstance(failure, BrokenPipeError) and not told.stack:
+                        continue  # Tributary has ended, and says why
+                    where = "before round 0" if pipes.round is None else f"in round {pipes.round}"
+                    text = f"site {pipes.site} failed {where}:\n{''.join(told.format()).rstrip()}"
+                    (self.scratch / f"{worker}.new").write_text(json.dumps([text, pipes.site, pipes.round]))
+                    (self.scratch / f"{worker}.new").replace(self.scratch / "failure")
+                    return failure
+
+    def fork(self, listener, worker):
+        parent = os.getpid()
+
+        def end_with_parent():
+            while os.getppid() == parent:
+                time.sleep(0.2)
+            os.killpg(0, signal.SIGKILL)
+
+        sys.stdout.flush()
+        if pid := os.fork():
+            return self.forks.append(pid)
+        try:
+            os.setsid()  # so that what the trainer starts ends with it
+            threading.Thread(target=end_with_parent, daemon=True).start()
+            self.work(listener, worker, lambda: True)
+            sys.stdout.flush()
+        finally:
+            os._exit(1)
+
+    def end(self):
+        for pid in self.forks + ([self.java.pid] if self.java and self.java.poll() is None else []):
+            for kill in (os.kill, os.killpg):
+                with contextlib.suppress(ProcessLookupError, PermissionError):
+                    kill(pid, signal.SIGKILL)  # a simulation loses nothing by it
+        self.statuses = [os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) for pid in self.forks]
+        if self.java:
+            self.java.wait()
+
+    def news(self, name):
+        with contextlib.suppress(FileNotFoundError, NotADirectoryError), open(self.out / name, "rb") as file:
+            file.seek(self.read.setdefault(name, 0))
+            for line in itertools.takewhile(lambda line: line.endswith(b"\n"), file):
+                self.read[name] += len(line)
+                with contextlib.suppress(ValueError):
+                    yield json.loads(line)
+
+    def look(self):
+        new = list(self.news("rounds.jsonl"))
+        self.own.update(((site, at), means) for site, at, means in self.news("metrics.jsonl"))
+        self.records += new
+        return [record for record in new if record["outcome"] != "aborted"]
+
+    def show(self, over):
+        """Prints rounds as they end, and a sign of life between them."""
+        live = sys.stdout.isatty() or "ipykernel" in sys.modules
+        began = spoke = time.monotonic()
+        wipe, last = "", False
+        while not last:
+            last = over.wait(0.2)
+            accepted = "virtual sites" in (self.scratch / "said").read_text(errors="replace")  # else `out` may be another's
+            for record in self.look() if accepted else []:
+                print(wipe + _line(_row(record, self.own)), flush=True)
+                wipe, spoke = "", time.monotonic()
+            if not last and time.monotonic() - spoke > (2 if live else 10):
+                spoke, text = time.monotonic(), f"{time.monotonic() - began:.0f} s, {sum(self.done)} tasks done"
+                if len(self.records) > 1:
+                    rounds = json.loads((self.out / "simulation.json").read_text())["job"]["rounds"]
+                    text += f", about {(rounds - self.records[-1]['round']) * self.records[-1].get('wallSeconds', 0):.0f} s left"
+                print(wipe + text, end="" if live else "\n", flush=True)
+                wipe = f"\r{' ' * len(text)}\r" if live else ""
+        print(wipe, end="")
+
+    def run(self, options):
+        words = [_command(), "simulate", f"--out={self.out}", "--output=json", f"--stop-with-parent={os.getpid()}"]
+        stated = {name.replace("_", "-"): value for name, value in options.items() if value is not None and value is not False}
+        words += [f"--{name}" if value is True else f"--{name}={value}" for name, value in stated.items()]
+        failure, over = None, threading.Event()
+        shower = threading.Thread(target=(lambda: None) if self.quiet else lambda: self.show(over), daemon=True)
+        with contextlib.ExitStack() as undo:
+            undo.callback(self.end)
+            if self.model:
+                listener = undo.enter_context(socket.socket(socket.AF_UNIX))
+                listener.bind(str(self.scratch / "s"))
+                listener.listen(_MOST_WORKERS)
+                listener.settimeout(0.05)
+                words += ["--", sys.executable, "-I", "-S", "-c", _HANDOVER, str(self.scratch / "s")]
+                for worker in range(options["workers"] if options["workers"] > 1 else 0):
+                    self.fork(listener, worker)
+            with open(self.scratch / "said", "w") as said, open(self.scratch / "errors", "w") as errors:
+                self.java = subprocess.Popen(
+                    words, stdin=subprocess.DEVNULL, stdout=said, stderr=errors, start_new_session=True
+                )
+            shower.start()
+            undo.callback(shower.join)
+            undo.callback(over.set)
+            if self.model and not self.forks:
+                failure = self.work(listener, 0, lambda: self.java.poll() is None)
+            while not (self.scratch / "failure").exists() and self.java.poll() is None:
+                time.sleep(0.02)
+        if (self.scratch / "failure").exists():
+            error = TrainerError(*json.loads((self.scratch / "failure").read_text()))
+            raise error.with_traceback(failure and failure.__traceback__)  # for a debugger
+        return self.result()
+
+    def result(self):
+        said, errors = ((self.scratch / name).read_text(errors="replace").strip() for name in ("said", "errors"))
+        if not said.endswith("}"):
+            text = re.split(r"(?m)^tributary: ", errors)[-1].split("\nUsage:")[0]
+            if died := re.match(r"site (\S+) failed in round (\d+)", text):
+                how = next((status for status in self.statuses if status != -signal.SIGKILL), "-9: out of memory?")
+                raise TrainerError(f"{died[0]}: its worker died (exit code {how}). Try workers=1", died[1], int(died[2]))
+            text = re.sub(re.escape(str(self.scratch / "job")) + r"(, line \d+|:\d+)?", "the job", text)
+            text = re.sub(r"job\.model\.external\.program is \w+ but was \w+ there", "the trainer or the data differ", text)
+            text = re.sub(r"(?<![\w'])--([a-z-]+)", lambda option: option[1].replace("-", "_") + "=", text)
+            raise Error(text if self.java.returncode > 0 else "tributary was killed. With out=, the same call goes on")
+        summary = json.loads(said.rpartition("\n")[2])
+        self.look()
+        reasons = [(r["round"], s["site"], s["reason"]) for r in self.records for s in r["sites"] if s["state"] == "refused"]
+        refusals = "".join("\n  round %d, %s: %s" % reason for reason in list(dict.fromkeys(reasons))[-3:])
+        if summary["outcome"] != "completed":
+            raise Error(f"the job {summary['outcome']}: {summary.get('reason')}{refusals}")
+        for warning in re.findall(r"(?m)^(?:warning: |\S+ WARN +Simulation )(.*)", errors):
+            warnings.warn(warning, stacklevel=4)
+        if refusals:
+            warnings.warn(f"sites refused tasks, such as:{refusals}", stacklevel=4)
+        models = self.out / "coordinator/runs" / summary["job"] / "models"
+        if self.model:
+            tensors = [{"name": name, "shape": shape} for name, shape in self.model.shapes.items()]
+        else:
+            describe = [_command(), "model", "show", f"--model={models}", "--output=json"]
+            tensors = json.loads(subprocess.run(describe, capture_output=True, check=True).stdout)["tensors"]
+        weights = (models / f"{summary['modelDigest']}.f32").read_bytes()
+        run = Run(self.records, self.own, summary["modelDigest"], functools.partial(tuple, (weights, tensors)))
+        run.summary, run.model = summary, self.model and self.model.holding(run.weights)
+        return run
+
+
+def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None, quiet=False, **options):
+    """Runs a federation on this machine, and returns its `Run`.
+
+    job      a dict or a YAML file (docs/jobs.md). With a trainer it has no `model`.
+    sites    how many; or each site's own data, as a list, or as a dict by name.
+    trainer  a class or an object with model, train and evaluate. Without one, `data` names a file.
+    data     (x, y), or a torch Dataset. It is dealt to the sites.
+    labels   what a Dirichlet partition deals by. Default: the last part of the data.
+    out      a directory for report, rounds and model. After a kill the same call goes on.
+    options  those of `tributary simulate`: partition="dirichlet:0.3", dropout=0.1, cohort=10, seed=1, workers=2.
+    """
+    if not hasattr(os, "fork"):
+        raise Error("simulate needs Linux or macOS: on Windows, use WSL")
+    options = {"partition": "iid", "threads": 1, **options}
+    try:
+        if sites is not None or trainer is not None:
+            options["sites"] = len(sites) if isinstance(sites, (dict, list)) else operator.index(sites)
+    except TypeError:
+        raise Error(f"sites is {sites!r:.80}: give their number, or a list or dict with each site's data") from None
+    if options.get("sites", 1) < 1:
+        raise Error(f"there are {options['sites']} sites, but a federation needs at least 1")
+    with tempfile.TemporaryDirectory(prefix="tributary-") as scratch, contextlib.ExitStack() as undo:
+        simulation, block = _Simulation(Path(scratch), out, quiet), None
+        if trainer is None:
+            if not isinstance(data, (str, os.PathLike, type(None))) or isinstance(sites, (dict, list)):
+                raise Error("trainer= is missing. Without one, data= names a file or a directory")
+            options["data"] = data
+        else:
+            torch = sys.modules.get("torch")
+            forks = sys.platform == "linux" and options["threads"] == 1 and not (torch and torch.cuda.is_available())
+            workers = options.setdefault("workers", min(len(os.sched_getaffinity(0)), options["sites"], 32) if forks else 1)
+            if workers not in range(1, _MOST_WORKERS + 1) or (workers > 1 and options["threads"] != 1):
+                raise Error(f"workers is {workers} but must be 1 to {_MOST_WORKERS}, and 1 with several threads")
+            undo.enter_context(_repeatable(options["threads"]))
+            given = simulation.deal(sites, data, labels, options)
+            if options.get("seed") is None:
+                stated = re.search(r"(?m)^seed: *(-?\d+)", _job_text(job))
+                options["seed"] = job.get("seed", 0) if isinstance(job, dict) else int(stated[1]) if stated else 0
+            training = [share.get("train") if isinstance(share, dict) else share for share in given]
+            model = simulation.model = _Model(trainer, operator.index(options["seed"]), training)
+            digest = hashlib.sha256()
+            if out:
+                modules = {"__main__", type(model.trainer).__module__, type(model.first).__module__} - {"builtins"}
+                modules = {name for name in modules if name.split(".")[0] not in ("torch", "sklearn")}
+                _fingerprint([model.trainer, model.first, given], digest, modules, {})
+            options["initial_weights"] = Path(scratch, "first")
+            first = model.save(options["initial_weights"], digest.hexdigest())
+            block = {"external": model.layout(digest.hexdigest()), "initial-weights": first}
+        options["job"] = Path(scratch, "job")
+        cohort = {"cohort": options["sites"]} if "sites" in options else {}
+        options["job"].write_text(_job_text(job, block, name="simulation", rounds=10, round=cohort), encoding="utf-8")
+        return simulation.run(options)
