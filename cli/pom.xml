@@ -151,6 +151,22 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
+            <id>wheel</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>${project.basedir}/src/main/assembly/Wheel.java</argument>
+                <argument>${project.basedir}/..</argument>
+                <argument>${project.version}</argument>
+                <argument>${project.build.directory}/tributary/python</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
             <id>class-archive</id>
             <phase>package</phase>
             <goals>

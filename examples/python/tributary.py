@@ -50,6 +50,7 @@ _ANSWER_SECONDS = 20  # of a coordinator
 _AWAY_SECONDS = 120  # for which `follow` waits for a coordinator that restarts
 _MOST_CLASSES = 2000  # more labels are dealt as numbers: by their tenths
 _MOST_WORKERS = 256
+_MOST_SHARED_BYTES = 64 << 20  # of a round's updates in shared memory
 
 
 class Error(Exception):
@@ -141,7 +142,9 @@ class _Model:
         if self.torch:
             self.first = model = copy.deepcopy(model)  # the caller's own module stays as it is
             state = model.state_dict(keep_vars=True)
-            self.frozen = {n for n, t in state.items() if isinstance(t, self.torch.nn.Parameter) and not t.requires_grad}
+            self.frozen = {
+                n for n, t in state.items() if isinstance(t, self.torch.nn.Parameter) and not t.requires_grad
+            }
             self.counters = {n: t.clone() for n, t in state.items() if not t.is_floating_point()}
         elif hasattr(model, "get_params"):
             self.first = model = copy.deepcopy(model)
@@ -187,7 +190,9 @@ class _Model:
         for name, shape in self.shapes.items():
             array = arrays[name] = np.asarray(tensors[name].cpu().float() if self.torch else tensors[name], "<f4")
             if array.shape != shape:
-                raise Error(f"{name} has the shape {array.shape} but had {shape}. If a site lacks a class, use partial_fit")
+                raise Error(
+                    f"{name} has the shape {array.shape} but had {shape}. If a site lacks a class, use partial_fit"
+                )
             if not np.isfinite(array).all():
                 raise Error(f"{name} holds NaN or infinity: lower the learning rate, or scale the data")
         return arrays
@@ -376,7 +381,9 @@ def _numbers(method, result):
         numbers = {str(name): float(value.item() if hasattr(value, "item") else value) for name, value in named.items()}
         if math.isfinite(numbers["loss"]):
             return numbers
-    raise Error(f'{method} returned {result!r:.200}: return a finite mean loss, or numbers by name with "loss" among them')
+    raise Error(
+        f'{method} returned {result!r:.200}: return a finite mean loss, or numbers by name with "loss" among them'
+    )
 
 
 def serve(trainer, data):
@@ -394,7 +401,7 @@ def serve(trainer, data):
         lambda wait: lines.get() if wait else not lines.empty(),
         outgoing,
         _Model(trainer, 0, [data]),
-        lambda job, site: _split(data(job) if callable(data) else data, job),
+        lambda job, site: _split(data(job) if callable(data) else data, job, site and site.get("rows")),
     ).serve(Path(sys.argv[0]).stem)
 
 
@@ -478,7 +485,9 @@ def _row(record, own):
 
 
 def _line(row):
-    return "  ".join(f"{name} {value:.4f}" if isinstance(value, float) else f"{name} {value}" for name, value in row.items())
+    return "  ".join(
+        f"{name} {value:.4f}" if isinstance(value, float) else f"{name} {value}" for name, value in row.items()
+    )
 
 
 class Run:
@@ -515,7 +524,9 @@ class Run:
         """The model as NumPy arrays by name."""
         weights, tensors = self._fetch()
         if hashlib.sha256(weights).hexdigest() != self.digest:
-            raise Error(f"the weights are not those of model {self.digest}: their file is damaged, or the job has moved on")
+            raise Error(
+                f"the weights are not those of model {self.digest}: their file is damaged, or the job has moved on"
+            )
         return _unflatten(_numpy().frombuffer(weights, "<f4").copy(), tensors)
 
     def __repr__(self):
@@ -558,7 +569,9 @@ class Federation:
                 if response.status == 503:
                     raise ConnectionError(answer["error"])
         except (OSError, ValueError, http.client.HTTPException) as failure:
-            raise Error(f"no answer from {self.url} ({failure}): does it run, and is the identity its own?") from failure
+            raise Error(
+                f"no answer from {self.url} ({failure}): does it run, and is the identity its own?"
+            ) from failure
         if response.status >= 300:
             raise Error(f"{answer['error']} (status {response.status})")
         return answer
@@ -581,7 +594,9 @@ class Federation:
             if not (isinstance(job, dict) and "initial-weights" in _keys(job).get("model", {})):
                 for tensor, values in zip(block["external"]["tensors"], model.arrays(model.first).values()):
                     if not tensor["trainable"]:
-                        raise Error(f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/python.md")
+                        raise Error(
+                            f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/python.md"
+                        )
                     if (values == 1).all():
                         tensor["initial"] = "ones"
                     elif values.any():
@@ -662,7 +677,9 @@ def _fingerprint(thing, digest, modules, seen):
         return None
     seen[id(thing)], parts = thing, ()
     if isinstance(thing, (dict, list, tuple, set, frozenset)):
-        parts = thing.items() if isinstance(thing, dict) else thing if hasattr(thing, "index") else sorted(thing, key=repr)
+        parts = (
+            thing.items() if isinstance(thing, dict) else thing if hasattr(thing, "index") else sorted(thing, key=repr)
+        )
     elif inspect.iscode(thing):
         parts = thing.co_code, thing.co_names, thing.co_consts
     elif inspect.isfunction(thing) and thing.__module__ in modules:
@@ -759,7 +776,11 @@ class _Simulation:
                 waiting = select.poll()
                 waiting.register(incoming, select.POLLIN)
                 pipes = _Pipes(
-                    lambda wait: os.read(incoming, 1 << 16) if wait else waiting.poll(0), outgoing, self.model, self.shares, heard
+                    lambda wait: os.read(incoming, 1 << 16) if wait else waiting.poll(0),
+                    outgoing,
+                    self.model,
+                    self.shares,
+                    heard,
                 )
                 try:
                     pipes.serve("python")
@@ -823,7 +844,9 @@ class _Simulation:
         wipe, last = "", False
         while not last:
             last = over.wait(0.2)
-            accepted = "virtual sites" in (self.scratch / "said").read_text(errors="replace")  # else `out` may be another's
+            accepted = "virtual sites" in (self.scratch / "said").read_text(
+                errors="replace"
+            )  # else `out` may be another's
             for record in self.look() if accepted else []:
                 print(wipe + _line(_row(record, self.own)), flush=True)
                 wipe, spoke = "", time.monotonic()
@@ -838,9 +861,13 @@ class _Simulation:
 
     def run(self, options):
         words = [_command(), "simulate", f"--out={self.out}", "--output=json", f"--stop-with-parent={os.getpid()}"]
-        stated = {name.replace("_", "-"): value for name, value in options.items() if value is not None and value is not False}
+        stated = {
+            name.replace("_", "-"): value for name, value in options.items() if value is not None and value is not False
+        }
         words += [f"--{name}" if value is True else f"--{name}={value}" for name, value in stated.items()]
         failure, over = None, threading.Event()
+        java = f"-Djava.io.tmpdir={self.scratch} " if " " not in str(self.scratch) else ""
+        environment = {**os.environ, "TRIBUTARY_JAVA_OPTS": java + os.environ.get("TRIBUTARY_JAVA_OPTS", "")}
         shower = threading.Thread(target=(lambda: None) if self.quiet else lambda: self.show(over), daemon=True)
         with contextlib.ExitStack() as undo:
             undo.callback(self.end)
@@ -854,7 +881,7 @@ class _Simulation:
                     self.fork(listener, worker)
             with open(self.scratch / "said", "w") as said, open(self.scratch / "errors", "w") as errors:
                 self.java = subprocess.Popen(
-                    words, stdin=subprocess.DEVNULL, stdout=said, stderr=errors, start_new_session=True
+                    words, stdin=subprocess.DEVNULL, stdout=said, stderr=errors, env=environment, start_new_session=True
                 )
             shower.start()
             undo.callback(shower.join)
@@ -874,14 +901,20 @@ class _Simulation:
             text = re.split(r"(?m)^tributary: ", errors)[-1].split("\nUsage:")[0]
             if died := re.match(r"site (\S+) failed in round (\d+)", text):
                 how = next((status for status in self.statuses if status != -signal.SIGKILL), "-9: out of memory?")
-                raise TrainerError(f"{died[0]}: its worker died (exit code {how}). Try workers=1", died[1], int(died[2]))
+                raise TrainerError(
+                    f"{died[0]}: its worker died (exit code {how}). Try workers=1", died[1], int(died[2])
+                )
             text = re.sub(re.escape(str(self.scratch / "job")) + r"(, line \d+|:\d+)?", "the job", text)
-            text = re.sub(r"job\.model\.external\.program is \w+ but was \w+ there", "the trainer or the data differ", text)
+            text = re.sub(
+                r"job\.model\.external\.program is \w+ but was \w+ there", "the trainer or the data differ", text
+            )
             text = re.sub(r"(?<![\w'])--([a-z-]+)", lambda option: option[1].replace("-", "_") + "=", text)
             raise Error(text if self.java.returncode > 0 else "tributary was killed. With out=, the same call goes on")
         summary = json.loads(said.rpartition("\n")[2])
         self.look()
-        reasons = [(r["round"], s["site"], s["reason"]) for r in self.records for s in r["sites"] if s["state"] == "refused"]
+        reasons = [
+            (r["round"], s["site"], s["reason"]) for r in self.records for s in r["sites"] if s["state"] == "refused"
+        ]
         refusals = "".join("\n  round %d, %s: %s" % reason for reason in list(dict.fromkeys(reasons))[-3:])
         if summary["outcome"] != "completed":
             raise Error(f"the job {summary['outcome']}: {summary.get('reason')}{refusals}")
@@ -931,7 +964,9 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
         else:
             torch = sys.modules.get("torch")
             forks = sys.platform == "linux" and options["threads"] == 1 and not (torch and torch.cuda.is_available())
-            workers = options.setdefault("workers", min(len(os.sched_getaffinity(0)), options["sites"], 32) if forks else 1)
+            workers = options.setdefault(
+                "workers", min(len(os.sched_getaffinity(0)), options["sites"], 32) if forks else 1
+            )
             if workers not in range(1, _MOST_WORKERS + 1) or (workers > 1 and options["threads"] != 1):
                 raise Error(f"workers is {workers} but must be 1 to {_MOST_WORKERS}, and 1 with several threads")
             undo.enter_context(_repeatable(options["threads"]))
@@ -946,6 +981,14 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
                 modules = {"__main__", type(model.trainer).__module__, type(model.first).__module__} - {"builtins"}
                 modules = {name for name in modules if name.split(".")[0] not in ("torch", "sklearn")}
                 _fingerprint([model.trainer, model.first, given], digest, modules, {})
+            spools = 4 * (options["sites"] + 8) * sum(map(math.prod, model.shapes.values()))
+            if not out and spools < _MOST_SHARED_BYTES and os.access("/dev/shm", os.W_OK):
+                if (
+                    shutil.disk_usage("/dev/shm").free > 16 * _MOST_SHARED_BYTES
+                ):  # nothing is kept, so no disk is waited for
+                    simulation.out = Path(
+                        undo.enter_context(tempfile.TemporaryDirectory(None, "tributary-", "/dev/shm"))
+                    )
             options["initial_weights"] = Path(scratch, "first")
             first = model.save(options["initial_weights"], digest.hexdigest())
             block = {"external": model.layout(digest.hexdigest()), "initial-weights": first}

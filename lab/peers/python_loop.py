@@ -56,7 +56,9 @@ def bare(trainer, sites, rounds, size):
     for _ in range(rounds):
         first, total = {n: v * 1 for n, v in own.items()}, {n: v * 0 for n, v in own.items()}
         for site in sites:
-            trainer.train(model, site["train"], SimpleNamespace(learning_rate=0.1, batches=lambda: batches(*site["train"])))
+            trainer.train(
+                model, site["train"], SimpleNamespace(learning_rate=0.1, batches=lambda: batches(*site["train"]))
+            )
             for name in own:
                 total[name] += own[name]
                 own[name][...] = first[name]
@@ -107,5 +109,7 @@ for threads in (1, 2):
     torch.set_num_threads(threads)
     loops.append(timed(f"bare loop, {threads} threads", lambda: bare(TwoLayers(), sites, 10, 32)))
 one, two = ours(TwoLayers, sites, 10, 32, 1) / loops[0], ours(TwoLayers, sites, 10, 32, 2) / min(loops)
-print(f"times the loop: {two:.2f} with two workers, against the faster loop (at most 1.1); {one:.2f} with one, against one thread")
+print(
+    f"times the loop: {two:.2f} with two workers, against the faster loop (at most 1.1); {one:.2f} with one, against one thread"
+)
 sys.exit(two > 1.1)

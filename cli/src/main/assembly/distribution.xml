@@ -63,6 +63,7 @@
       <outputDirectory>examples/python</outputDirectory>
       <includes>
         <include>*.py</include>
+        <include>*.ipynb</include>
       </includes>
     </fileSet>
     <fileSet>
@@ -71,6 +72,7 @@
       <includes>
         <include>LICENSE</include>
         <include>README.md</include>
+        <include>SECURITY.md</include>
         <include>docs/**</include>
       </includes>
     </fileSet>

@@ -18,11 +18,13 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * A federation's own certificate authority, kept in one directory: what {@code tributary certs}
@@ -192,9 +194,36 @@ public final class CertificateAuthority {
    *     the authority is missing, unreadable or out of date, or the directory cannot be written
    */
   public List<Path> issueSite(SiteName site, Path outDirectory, boolean force) {
-    List<Path> targets =
-        under(
-            outDirectory, CertificateFiles.SITE_KEY, CertificateFiles.SITE, CertificateFiles.ROOT);
+    return issue(
+        outDirectory,
+        CertificateFiles.SITE_KEY,
+        CertificateFiles.SITE,
+        force,
+        key -> register.sign(site, key, validity.site()));
+  }
+
+  /**
+   * Makes a person's directory. Nothing renews it, so it lives as long as the coordinator's
+   * certificate.
+   *
+   * @param kind {@code operator}, {@code auditor} or {@code steward/SITE}
+   */
+  public List<Path> issuePerson(String kind, SiteName name, Path outDirectory, boolean force) {
+    return issue(
+        outDirectory,
+        CertificateFiles.PERSON_KEY,
+        CertificateFiles.PERSON,
+        force,
+        key -> register.signPerson(kind, name, key, validity.leaf()));
+  }
+
+  private List<Path> issue(
+      Path outDirectory,
+      String keyFile,
+      String chainFile,
+      boolean force,
+      Function<PublicKey, List<X509Certificate>> sign) {
+    List<Path> targets = under(outDirectory, keyFile, chainFile, CertificateFiles.ROOT);
     requireElsewhere(outDirectory);
     requireWritable(targets, force, "choose another directory, or pass --force to replace them");
     X509Certificate root = TlsMaterial.loadRoot(directory.resolve(CertificateFiles.ROOT));
@@ -205,7 +234,7 @@ public final class CertificateAuthority {
         new Entry(
             targets.get(1),
             Access.SHARED,
-            out -> out.write(PemFiles.pem(register.sign(site, pair.getPublic(), validity.site()))));
+            out -> out.write(PemFiles.pem(sign.apply(pair.getPublic()))));
     register.requireIssuer();
     return write(
         List.of(key(targets.get(0), pair.getPrivate()), chain, certificate(targets.get(2), root)));

@@ -199,7 +199,13 @@ final class CertificateIssuer {
   }
 
   X509Certificate site(Issued issuer, SiteName site, PublicKey key, Duration life) {
-    GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, site.uri().toString());
+    return client(issuer, "site", site, key, life);
+  }
+
+  /** That of a site or a person; the kind is what its URI has before the name. */
+  X509Certificate client(Issued issuer, String kind, SiteName site, PublicKey key, Duration life) {
+    GeneralName uri =
+        new GeneralName(GeneralName.uniformResourceIdentifier, "tributary://" + kind + "/" + site);
     return checked(
         () ->
             endEntity(

@@ -155,6 +155,7 @@ public final class SiteRegister {
     return writing(
         () -> {
           var unusedUsable = issuer();
+          requireKind(site, false);
           dropExpiredInvitations();
           if (sites(invitations, ".open").size() >= MAX_INVITATIONS) {
             throw refused(
@@ -321,7 +322,30 @@ public final class SiteRegister {
   }
 
   private X509Certificate issue(SiteName site, PublicKey key, Duration life) throws IOException {
-    X509Certificate certificate = maker().site(issuer(), site, key, life);
+    return record(site, maker().site(issuer(), site, key, life));
+  }
+
+  /**
+   * Signs a person's key; the kind is {@code operator}, {@code auditor} or {@code steward/SITE}.
+   */
+  List<X509Certificate> signPerson(String kind, SiteName name, PublicKey key, Duration life) {
+    return writing(() -> chain(record(name, maker().client(issuer(), kind, name, key, life))));
+  }
+
+  /** A name is a site's or a person's for good: a new key revokes the one before. */
+  private void requireKind(SiteName name, boolean person) {
+    if (readable(name).stream()
+            .anyMatch(known -> PeerIdentity.Person.of(known).isPresent() != person)
+        || (person && invitation(name).isPresent())) {
+      throw refused(
+          "%s is the name of a %s here: choose another"
+              .formatted(name, person ? "site" : "person"));
+    }
+  }
+
+  private X509Certificate record(SiteName site, X509Certificate certificate) throws IOException {
+    requireKind(site, PeerIdentity.Person.of(certificate).isPresent());
+    PublicKey key = certificate.getPublicKey();
     List<X509Certificate> kept = new ArrayList<>(certificates(site));
     List<PublicKey> others =
         kept.stream()

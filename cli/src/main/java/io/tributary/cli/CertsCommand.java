@@ -9,12 +9,14 @@ import io.tributary.certs.HostNames;
 import io.tributary.certs.SigningRequest;
 import io.tributary.certs.SiteRegister;
 import io.tributary.certs.Validity;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.Certificates;
+import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
@@ -31,10 +33,10 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -84,6 +86,11 @@ final class CertsCommand extends Noun {
               });
     }
 
+    /** In the authority's own audit: these commands know no coordinator. */
+    final void done(String did, Object... facts) {
+      new Audit(directory, null, null, Clock.systemUTC()).note(Audit.user(), did, facts);
+    }
+
     final SiteRegister register() {
       return new SiteRegister(directory, Clock.systemUTC());
     }
@@ -101,16 +108,27 @@ final class CertsCommand extends Noun {
     /** Lists the files, for programs; and tells people until when they serve. */
     final void report(List<Path> written) {
       written.forEach(out()::println);
-      Instant end =
+      Path file =
           written.stream()
               .filter(
-                  file ->
-                      file.endsWith(CertificateFiles.COORDINATOR)
-                          || file.endsWith(CertificateFiles.SITE))
-              .map(file -> PemFiles.certificates(file).get(0).getNotAfter().toInstant())
-              .min(Comparator.naturalOrder())
+                  each ->
+                      Stream.of(
+                              CertificateFiles.COORDINATOR,
+                              CertificateFiles.SITE,
+                              CertificateFiles.PERSON)
+                          .anyMatch(each::endsWith))
+              .findFirst()
               .orElseThrow();
-      err().println("Valid until " + end + ".");
+      X509Certificate made = PemFiles.certificates(file).get(0);
+      done(
+          "issued",
+          file.endsWith(CertificateFiles.SITE) ? "site" : "to",
+          PeerIdentity.Person.of(made).map(Object::toString).orElse(Certificates.owner(made)),
+          "key",
+          Certificates.fingerprint(made.getPublicKey()),
+          "until",
+          Certificates.end(made));
+      err().println("Valid until " + Certificates.end(made) + ".");
     }
   }
 
@@ -185,6 +203,7 @@ final class CertsCommand extends Noun {
       description = {
         "Make a site's key and certificate, for trials on one machine; else use `certs invite`. The"
             + " site's earlier key is revoked.",
+        "Or make a person's, for `tributary --coordinator HOST`.",
         "Or renew the coordinator's and the receipt signer's, under the same root: sites keep"
             + " theirs. The coordinator reads them when it starts."
       },
@@ -208,7 +227,7 @@ final class CertsCommand extends Noun {
 
     @Option(
         names = "--out",
-        description = "With --site: where its files go. Default: DIR/sites/SITE.")
+        description = "Where the files go. Default: DIR/sites/SITE, or DIR/people/NAME.")
     private Path out;
 
     @Option(
@@ -218,8 +237,7 @@ final class CertsCommand extends Noun {
 
     @Option(
         names = "--days",
-        description =
-            "Days for which it is valid. Default: 30 for a site, 397 for the coordinator.")
+        description = "Days for which it is valid. Default: 30 for a site, 397 for others.")
     private Integer days;
 
     @Option(
@@ -228,7 +246,7 @@ final class CertsCommand extends Noun {
         description = "With --coordinator: the root's key. Default: DIR/ca-key.pem.")
     private Path rootKey;
 
-    @Option(names = "--force", description = "With --site: replace files that are there.")
+    @Option(names = "--force", description = "Replace a site's or a person's files.")
     private boolean force;
 
     /** One of two. */
@@ -238,6 +256,27 @@ final class CertsCommand extends Noun {
 
       @Option(names = "--coordinator", required = true, description = "Renew the coordinator's.")
       private boolean coordinator;
+
+      @Option(
+          names = "--operator",
+          paramLabel = "NAME",
+          required = true,
+          description = "A person who may steer jobs and sites, and fetch models.")
+      private String operator;
+
+      @Option(
+          names = "--auditor",
+          paramLabel = "NAME",
+          required = true,
+          description = "A person who may read everything but models.")
+      private String auditor;
+
+      @Option(
+          names = "--steward",
+          paramLabel = "NAME@SITE",
+          required = true,
+          description = "A person who may read the jobs, and the audit of that site.")
+      private String steward;
     }
 
     @Override
@@ -260,6 +299,30 @@ final class CertsCommand extends Noun {
         throw new UserErrorException(
             UserErrorException.Kind.USAGE,
             "--host goes with --coordinator: a site's certificate has its name only");
+      }
+      if (owner.site == null) {
+        String[] parts =
+            Stream.of(owner.operator, owner.auditor, owner.steward)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElseThrow()
+                .split("@", -1);
+        Usage.require(
+            parts.length == (owner.steward == null ? 1 : 2)
+                && Stream.of(parts).allMatch(part -> SiteName.ifValid(part).isPresent()),
+            "name a person by a-z 0-9 . _ - such as ada; and a steward with his site, such as ada@north");
+        report(
+            authority.issuePerson(
+                owner.steward != null
+                    ? "steward/" + parts[1]
+                    : owner.operator != null ? "operator" : "auditor",
+                new SiteName(parts[0]),
+                out == null ? directory.resolve("people").resolve(parts[0]) : out,
+                force));
+        err()
+            .println(
+                "Move this directory to that person's ~/.tributary, as you would a password. An earlier key of this name is revoked.");
+        return 0;
       }
       SiteName name = Usage.checked(() -> new SiteName(owner.site));
       warnOfSecondKey(name, null);
@@ -359,6 +422,7 @@ final class CertsCommand extends Noun {
       out()
           .println(
               register().invite(new SiteName(site), address(), open, validity(days).site()).line());
+      done("invited", "site", site, "hours", hours);
       err()
           .printf(
               "Hand this line to site %s as you would a password. There, while the coordinator"
@@ -442,6 +506,7 @@ final class CertsCommand extends Noun {
       } catch (IOException e) {
         throw failed(target + " cannot be written (" + e + "): choose another --out", e);
       }
+      done("signed", "site", site, "key", Certificates.fingerprint(request.key()));
       out().println(target);
       err()
           .printf(
@@ -464,7 +529,10 @@ final class CertsCommand extends Noun {
       },
       footer = {"", "Example:", "  tributary certs revoke --site north"})
   static final class Revoke extends Authority {
-    @Option(names = "--site", required = true, description = "Name of the site.")
+    @Option(
+        names = {"--site", "--person"},
+        required = true,
+        description = "Name of the site, or of the person.")
     private String site;
 
     @Option(names = "--force", description = "Also a site that this directory does not know.")
@@ -474,9 +542,10 @@ final class CertsCommand extends Noun {
     public Integer call() {
       SiteRegister register = register();
       register.revoke(new SiteName(site), force);
+      done("revoked", "site", site);
       out()
           .printf(
-              "Site %s is revoked. A coordinator that uses %s cuts it off within 2 seconds.%n",
+              "The key of %s is revoked. A coordinator that uses %s cuts it off within 2 seconds.%n",
               site, directory.toAbsolutePath());
       out()
           .println(
@@ -522,7 +591,9 @@ final class CertsCommand extends Noun {
         Optional<X509Certificate> own = Optional.ofNullable(site.certificate());
         rows.add(
             new Row(
-                site.site().value(),
+                own.flatMap(PeerIdentity.Person::of)
+                    .map(Object::toString)
+                    .orElse(site.site().value()),
                 site.state(),
                 Objects.toString(site.until(), "-"),
                 own.map(each -> Certificates.fingerprint(each.getPublicKey())).orElse(""),

@@ -7,35 +7,43 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.PageLink;
 import io.tributary.cli.progress.SiteLine;
 import io.tributary.client.AgentEnding;
+import io.tributary.client.Approvals;
 import io.tributary.client.ClientHost;
 import io.tributary.client.DataReport;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
 import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code tributary client}: one site. */
 @Command(
     name = "client",
-    description = "Join a federation, run a site, or see what would leave it.",
+    description = "Join a federation, run a site, see what would leave it, approve jobs.",
     subcommands = {
       JoinCommand.class,
       ClientCommand.Start.class,
       PageCommand.OfClient.class,
+      ClientCommand.ListJobs.class,
       ClientCommand.Explain.class,
+      ClientCommand.Approve.class,
+      ClientCommand.Refuse.class,
       ClientCommand.Data.class,
       PrivacyCommand.Budget.class,
       ReceiptsCommand.class
@@ -46,7 +54,7 @@ final class ClientCommand extends Noun {
     @Mixin Output output;
 
     @Option(names = "--config", required = true, description = "The site's YAML file.")
-    private Path config;
+    Path config;
 
     final SiteConfig site() {
       return SiteConfig.read(config);
@@ -145,14 +153,115 @@ final class ClientCommand extends Noun {
       description = "Print exactly what would leave this site for a job, before anything does.",
       footer = {"", "Example:", "  tributary client explain --config site.yaml --job job.yaml"})
   static final class Explain extends Question {
-    @Option(names = "--job", required = true, description = "The job's YAML file.")
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "JOB",
+        description = "Name or digest of a job that `client jobs` shows.")
+    private String offered;
+
+    @Option(names = "--job", description = "Or a job's YAML file.")
     private Path job;
 
     @Override
     public Integer call() {
-      UpdateExplanation explanation = UpdateExplanation.of(site(), JobSpec.read(job));
-      output.printCanonical(explanation, out -> out.print(explanation.text()));
+      Usage.require(
+          (offered == null) != (job == null),
+          "state either --job FILE, or a job that `tributary client jobs` shows");
+      SiteConfig site = site();
+      Approvals approvals =
+          offered != null || site.policy().approval() == SitePolicy.Approval.STEWARD
+              ? Approvals.of(site)
+              : null;
+      String known = offered == null ? null : approvals.find(offered).digest();
+      JobSpec spec = offered == null ? JobSpec.read(job) : approvals.job(known).orElseThrow();
+      UpdateExplanation explanation = UpdateExplanation.of(site, spec);
+      String digest = offered == null ? explanation.jobDigest() : known;
+      if (approvals != null) {
+        approvals.shown(spec, digest);
+      }
+      output.printCanonical(
+          explanation,
+          out -> {
+            out.print(explanation.text());
+            if (approvals != null) {
+              out.printf(
+                  "%nThe job itself:%n%s%nTo decide:%n  tributary client approve %s --config %s%n  tributary client refuse %2$s --config %3$s --reason TEXT%n",
+                  OneLine.ofEach(ConfigReader.toYaml(spec)).indent(2), digest, config);
+            }
+          });
       return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
+    }
+  }
+
+  @Command(
+      name = "jobs",
+      description = "Show the jobs that wait for this site's steward, and what was decided.",
+      footer = {"", "Example:", "  tributary client jobs --config site.yaml"})
+  static final class ListJobs extends Question {
+    @Override
+    public Integer call() {
+      List<Approvals.Entry> jobs = Approvals.of(site()).list();
+      return output.print(
+          jobs,
+          out -> {
+            String row = "%-24s %-12.12s %-9s %s%n";
+            out.printf(row, "job", "digest", "state", "by");
+            jobs.forEach(
+                job ->
+                    out.printf(
+                        row,
+                        job.name(),
+                        job.digest(),
+                        job.state(),
+                        Objects.toString(job.by(), "")
+                            + (job.reason() == null ? "" : ": " + job.reason())));
+          });
+    }
+  }
+
+  abstract static class Decision extends Question {
+    @Parameters(paramLabel = "JOB", description = "Its digest, or its name if only one job has it.")
+    private String job;
+
+    @Option(names = "--reason", description = "Why. The coordinator's operator reads it.")
+    String reason;
+
+    final int decide(boolean approved) {
+      Approvals approvals = Approvals.of(site());
+      Approvals.Entry found = approvals.find(job);
+      approvals.decide(found, approved, reason);
+      Approvals.Entry now = approvals.find(found.digest());
+      return output.print(
+          now, out -> out.printf("job %s is %s: %s%n", now.name(), now.state(), now.digest()));
+    }
+  }
+
+  @Command(
+      name = "approve",
+      description =
+          "Let this site work for a job that you have read by `client explain`. One changed byte asks again.",
+      footer = {"", "Example:", "  tributary client approve first-job --config site.yaml"})
+  static final class Approve extends Decision {
+    @Override
+    public Integer call() {
+      return decide(true);
+    }
+  }
+
+  @Command(
+      name = "refuse",
+      description = "Keep this site out of a job, also one that was approved: its work here stops.",
+      footer = {
+        "",
+        "Example:",
+        "  tributary client refuse first-job --config site.yaml --reason 'no consent'"
+      })
+  static final class Refuse extends Decision {
+    @Override
+    public Integer call() {
+      Usage.require(
+          reason != null && !reason.isBlank(), "--reason is missing: tell the operator why");
+      return decide(false);
     }
   }
 

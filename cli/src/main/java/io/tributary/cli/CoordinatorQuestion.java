@@ -1,18 +1,53 @@
 package io.tributary.cli;
 
+import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.wire.Route;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What every question to a coordinator on this machine has in common. */
+/** What every question to a coordinator has in common. */
 abstract class CoordinatorQuestion extends Verb {
   @Mixin Output output;
 
-  @Option(names = "--config", required = true, description = "The coordinator's YAML file.")
-  private Path config;
+  @Option(names = "--config", description = "On the coordinator's machine: its YAML file.")
+  Path config;
+
+  @Option(
+      names = "--coordinator",
+      paramLabel = "HOST[:PORT]",
+      description = "From anywhere: the address that sites dial.")
+  private String address;
+
+  @Option(
+      names = "--identity",
+      paramLabel = "DIR",
+      defaultValue = "${env:TRIBUTARY_IDENTITY:-${sys:user.home}/.tributary}",
+      description =
+          "With --coordinator: your certificate's directory. Default: TRIBUTARY_IDENTITY, or ~/.tributary.")
+  private Path identity;
 
   final Path home() {
     return Path.of(CoordinatorConfig.read(config).home());
+  }
+
+  final boolean isRemote() {
+    Usage.require(
+        (config == null) != (address == null), "state either --config FILE or --coordinator HOST");
+    return address != null;
+  }
+
+  final AdminClient coordinator() {
+    if (!isRemote()) {
+      return new AdminClient(home());
+    }
+    Usage.require(
+        Files.exists(identity.resolve(CertificateFiles.PERSON)),
+        "%s has no %s: name the directory of `tributary certs issue --operator NAME` by --identity"
+            .formatted(identity, CertificateFiles.PERSON));
+    return new AdminClient(Route.to(address).through(null, System.getenv()), identity);
   }
 }

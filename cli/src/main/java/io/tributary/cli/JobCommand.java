@@ -9,7 +9,6 @@ import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.wire.SiteCheck;
-import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobSheet;
@@ -29,7 +28,7 @@ import picocli.CommandLine.Parameters;
 /** {@code tributary job}: asks a coordinator on this machine. */
 @Command(
     name = "job",
-    description = "Submit jobs to a coordinator on this machine, and see and steer them.",
+    description = "Submit jobs to a coordinator, and see and steer them.",
     subcommands = {
       JobCommand.New.class,
       JobCommand.Check.class,
@@ -46,13 +45,10 @@ import picocli.CommandLine.Parameters;
 final class JobCommand extends Noun {
   /** Asks about jobs, and prints the answer for whom it is. */
   abstract static class Question extends CoordinatorQuestion {
-    final AdminClient coordinator() {
-      return new AdminClient(home());
-    }
 
     /** The coordinator, or the home that it has left. */
     final JobReader jobs() {
-      return JobReader.of(home());
+      return isRemote() ? coordinator() : JobReader.of(home());
     }
 
     final void sayIfPrivate(PrintWriter out, String job) {

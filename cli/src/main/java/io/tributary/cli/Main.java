@@ -4,6 +4,8 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.TrainingEngine;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,19 +23,29 @@ import picocli.CommandLine.Command;
     description = "Federated learning for the JVM: train together, keep the data at home.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
+    footer = {"", "From another machine: tributary --coordinator HOST job list (also site, audit)"},
     synopsisSubcommandLabel = "<noun> <verb>")
 public final class Main {
   /** As {@code --help} lists them. */
   private static final List<String> NOUNS =
       List.of(
-          "certs coordinator client job site log privacy predict generate model demo simulate doctor prepare"
+          "certs coordinator client job site log audit privacy predict generate model demo simulate doctor prepare"
               .split(" ", -1));
 
   private Main() {}
 
   /** Runs one command and leaves with its exit code. */
   public static void main(String[] arguments) {
-    start(commandLine(arguments), arguments);
+    // Where to ask may stand first. It goes to the verb, so that one which works only here refuses
+    // it.
+    List<String> words = new ArrayList<>(List.of(arguments));
+    int first = 0;
+    while (first < words.size() && words.get(first).matches("--(coordinator|identity)(=.*)?")) {
+      first += words.get(first).contains("=") ? 1 : 2;
+    }
+    Collections.rotate(words, -Math.min(first, words.size()));
+    String[] ordered = words.toArray(String[]::new);
+    start(commandLine(ordered), ordered);
   }
 
   /** Runs a command under the rules of this program, and leaves with its exit code. */
@@ -100,6 +112,7 @@ public final class Main {
       case "job" -> new JobCommand();
       case "site" -> new SiteCommand();
       case "log" -> new LogCommand();
+      case "audit" -> new AuditCommand();
       case "privacy" -> new PrivacyCommand();
       case "predict" -> new PredictCommand();
       case "generate" -> new GenerateCommand();

@@ -10,6 +10,8 @@ import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 
 /**
@@ -33,11 +35,31 @@ final class PrepareCommand extends Verb {
           CoordinatorConfig.local(certificates, scratch.path().resolve("coordinator"));
       Path config = scratch.path().resolve("coordinator.yaml");
       Files.writeString(config, ConfigReader.toYaml(local));
+      Path job =
+          Files.writeString(
+              scratch.path().resolve("job.yaml"),
+              """
+    {name: line, rounds: 1, model: {preset: linear-regression}, local: {learning-rate: 0.1, steps: 1}, round: {cohort: 1},
+     data: {features: [{name: x, range: [0, 99]}], label: {name: y, range: [0, 99]}}}
+    """);
+      Path table =
+          Files.writeString(
+              scratch.path().resolve("line.csv"),
+              IntStream.range(0, 100)
+                  .mapToObj(i -> i + "," + i)
+                  .collect(Collectors.joining("\n", "x,y\n", "")));
       try (CoordinatorServer coordinator = CoordinatorServer.start(local)) {
         int failed =
             run("job", "list", "--config", config.toString())
                 + run("job", "show", "line", "--config", config.toString())
                 + run("log", "verify", "--config", config.toString(), "--output", "json")
+                + run(
+                    "simulate",
+                    "--job=" + job,
+                    "--data=" + table,
+                    "--sites=1",
+                    "--output=json",
+                    "--out=" + scratch.path().resolve("out"))
                 + run("job", "--help");
         return failed == 0 && coordinator.port() > 0 ? 0 : 1;
       }

@@ -1,15 +1,18 @@
 package io.tributary.cli;
 
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.AdminClient;
+import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.EjectedSites;
 import io.tributary.coordinator.store.HomeLedger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -20,13 +23,16 @@ import picocli.CommandLine.Parameters;
 /** {@code tributary site}: who may take part, whether a coordinator runs on this machine or not. */
 @Command(
     name = "site",
-    description = "See the sites of a coordinator on this machine, eject and readmit them.",
+    description = "See the sites of a coordinator, eject and readmit them.",
     subcommands = {SiteCommand.ListAll.class, SiteCommand.Eject.class, SiteCommand.Readmit.class})
 final class SiteCommand extends Noun {
   /** Asks about sites, or changes who may take part. */
   abstract static class Question extends CoordinatorQuestion {
     /** Asks the coordinator that runs, or else does it in its home. */
     final <T> T ask(Function<AdminClient, T> running, Function<EjectedSites, T> standing) {
+      if (isRemote()) {
+        return running.apply(coordinator());
+      }
       Path home = home();
       if (!Files.isDirectory(home)) {
         throw new UserErrorException(
@@ -106,6 +112,9 @@ final class SiteCommand extends Noun {
           ask(
               admin -> admin.eject(site),
               ejected -> {
+                CoordinatorConfig.read(config)
+                    .audit(Clock.systemUTC())
+                    .require(Audit.user(), "asked", "request", "site eject", "site", site);
                 ejected.eject(site);
                 return SiteView.ejectedAway(site, known(site), ejected);
               });
@@ -151,6 +160,9 @@ final class SiteCommand extends Noun {
           ask(
               admin -> admin.readmit(site),
               ejected -> {
+                CoordinatorConfig.read(config)
+                    .audit(Clock.systemUTC())
+                    .require(Audit.user(), "asked", "request", "site readmit", "site", site);
                 ejected.readmit(site);
                 return new SiteView(name, false, false, null);
               });

@@ -41,10 +41,10 @@ class TrainersIT {
   private static final Path IRIS = EXAMPLES.resolve("iris");
   private static final List<String> PYTHONS =
       List.of(
+          System.getenv().getOrDefault("TRIBUTARY_TEST_PYTHON", "/usr/bin/python3"),
           "/usr/bin/python3",
           "/usr/local/bin/python3",
-          "/opt/homebrew/bin/python3",
-          "/usr/bin/python");
+          "/opt/homebrew/bin/python3");
   private static final Map<String, byte[]> NO_TEXTS =
       Map.of(
           "north", "none".getBytes(StandardCharsets.UTF_8),
@@ -52,7 +52,7 @@ class TrainersIT {
 
   @TempDir Path directory;
 
-  private static String python(String module) throws IOException, InterruptedException {
+  static String python(String module) throws IOException, InterruptedException {
     for (String python : PYTHONS) {
       if (Files.isExecutable(Path.of(python))) {
         Process process =
@@ -129,6 +129,7 @@ class TrainersIT {
     learnTogether(process(python("numpy"), "numpy_mlp.py"), "numpy_mlp");
   }
 
+  @Tag("slow")
   @Test
   void aSiteWithPyTorchAndOneWithDl4jLearnTogether() throws Exception {
     learnTogether(process(python("numpy, torch"), "pytorch_mlp.py"), "pytorch_mlp");

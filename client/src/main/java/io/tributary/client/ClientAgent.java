@@ -5,13 +5,18 @@ import static io.tributary.common.config.UserErrorException.failed;
 import com.google.protobuf.ByteString;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.audit.AuditedWire;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.store.HomeLock;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Route;
 import io.tributary.common.wire.WireClient;
+import io.tributary.common.wire.WireConnectException;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.CertificateAnswer;
@@ -49,6 +54,7 @@ public final class ClientAgent implements AutoCloseable {
               ClientAgent.class.getPackage().getImplementationVersion(), "development");
 
   private final Route route;
+  private final Audit audit;
   private final SiteName site;
   private final SiteCertificate certificate;
   private final AgentOptions options;
@@ -74,6 +80,7 @@ public final class ClientAgent implements AutoCloseable {
       Optional<ExecutorService> shared) {
     this.route = config.coordinator().route();
     this.site = identity.name();
+    this.audit = config.audit(options.clock());
     this.certificate =
         new SiteCertificate(identity, config.tls(), options.clock(), this::schedule, this::renew);
     this.options = options;
@@ -117,8 +124,18 @@ public final class ClientAgent implements AutoCloseable {
                   new CertifiedVerifier(identity.material().root()),
                   options.crash(),
                   Optional.of(
-                      ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))));
+                      ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))),
+              audit);
       this.homeId = SiteHome.id(home.home(), new SecureRandom());
+      audit.require(
+          Audit.user(),
+          "started",
+          "site",
+          site,
+          "policy",
+          Sha256.hex(ConfigReader.toCanonicalJson(config.policy())),
+          "approval",
+          config.policy().approval());
     } catch (RuntimeException | Error e) {
       closeRunner();
       wire.close();
@@ -174,7 +191,7 @@ public final class ClientAgent implements AutoCloseable {
           PageServer.start(
               home.home(),
               config.admin() == null ? 0 : config.admin().port(),
-              new SitePage(config, core, site, certificate::end));
+              new SitePage(config, core, site, certificate::end, audit));
     } catch (IOException e) {
       throw failed("home %s cannot be written (%s): check its disk".formatted(home.home(), e), e);
     }
@@ -237,6 +254,12 @@ public final class ClientAgent implements AutoCloseable {
     if (workEnded && answered) {
       trainer.close();
     }
+    AgentEnding how = core.ending().join();
+    audit.note("site " + site, "stopped", "reason", how.message());
+    if (how.kind().exitCode() != 0 && !options.untilDone()) {
+      audit.event("failed", "", "The client has stopped: " + how.message());
+    }
+    audit.close();
     home.close();
     LOG.info("site={} stopped", site);
   }
@@ -287,7 +310,20 @@ public final class ClientAgent implements AutoCloseable {
   private CompletableFuture<WireConnection> dial(WireListener listener) {
     CompletableFuture<WireConnection> dialing =
         wire.connect(
-            route, certificate.context(), options.limits(), site, SOFTWARE, homeId, listener);
+            route,
+            certificate.context(),
+            options.limits(),
+            site,
+            SOFTWARE,
+            homeId,
+            new AuditedWire(audit, site, true, listener));
+    var unusedNote =
+        dialing.whenComplete(
+            (connection, failure) -> {
+              if (failure instanceof WireConnectException && audit.isDue(failure.getMessage())) {
+                audit.note("site " + site, "not-connected", "reason", failure.getMessage());
+              }
+            });
     var unused =
         dialing.thenAcceptAsync(
             connection -> certificate.connected(connection.peer()), agentThread);
@@ -295,7 +331,11 @@ public final class ClientAgent implements AutoCloseable {
   }
 
   private CompletableFuture<CertificateAnswer> renew(SslContext tls) {
-    return wire.ask(route, tls, ClientMessages.certificate(true), session -> {});
+    return wire.ask(
+        route,
+        tls,
+        ClientMessages.certificate(true),
+        session -> audit.note("site " + site, "asked-renewal"));
   }
 
   private Runnable schedule(long delayMillis, Runnable action) {

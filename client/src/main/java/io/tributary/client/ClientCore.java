@@ -2,9 +2,11 @@ package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.ProtocolException;
@@ -82,6 +84,7 @@ public final class ClientCore {
   private final ClientPorts ports;
   private final ClientStorage storage;
   private final ClientTasks tasks;
+  private final SiteConsent consent;
   private final Optional<FinishedModels> finished;
   private final ReconnectBackoff backoff;
   private final CompletableFuture<AgentEnding> ending = new CompletableFuture<>();
@@ -98,12 +101,19 @@ public final class ClientCore {
   private boolean ended;
 
   private ClientCore(
-      SiteSetup setup, LocalTrainer trainer, ClientStorage storage, ClientPorts ports) {
+      SiteSetup setup,
+      LocalTrainer trainer,
+      ClientStorage storage,
+      ClientPorts ports,
+      Path home,
+      Audit audit) {
+    this.consent = new SiteConsent(setup.policy(), home, audit, ports.clock());
     this.setup = setup;
     this.ports = ports;
     this.storage = storage;
     this.finished = storage.finishedModels(setup.policy(), trainer);
-    this.tasks = new ClientTasks(setup, trainer, storage, ports, this::execute, this::reached);
+    this.tasks =
+        new ClientTasks(setup, trainer, storage, ports, this::execute, this::reached, consent);
     // Sites that share a seed would come back together; their names and clocks set them apart.
     this.backoff =
         new ReconnectBackoff(
@@ -124,6 +134,11 @@ public final class ClientCore {
    */
   public static ClientCore open(
       SiteSetup setup, LocalTrainer trainer, Path home, ClientPorts ports) {
+    return open(setup, trainer, home, ports, Audit.NONE);
+  }
+
+  static ClientCore open(
+      SiteSetup setup, LocalTrainer trainer, Path home, ClientPorts ports, Audit audit) {
     HomeStorage storage =
         new HomeStorage(
             SiteHome.open(home),
@@ -132,13 +147,13 @@ public final class ClientCore {
             ports.verifier(),
             ports.clock(),
             setup.budget());
-    return new ClientCore(setup, trainer, storage, ports);
+    return new ClientCore(setup, trainer, storage, ports, home, audit);
   }
 
   /** Stands ready with a memory that other clients of this process share. */
   public static ClientCore open(
       SiteSetup setup, LocalTrainer trainer, SharedMemory memory, ClientPorts ports) {
-    return new ClientCore(setup, trainer, memory, ports);
+    return new ClientCore(setup, trainer, memory, ports, null, Audit.NONE);
   }
 
   /** Connects and goes on until {@link #ending} is complete. Once. */
@@ -146,6 +161,7 @@ public final class ClientCore {
     execute(
         () -> {
           tasks.masks.ifPresent(SiteMasks::sweep);
+          reconsiderFromNowOn();
           checkWaitsFromNowOn();
           connect();
         });
@@ -349,6 +365,14 @@ public final class ClientCore {
                 });
   }
 
+  private void reconsiderFromNowOn() {
+    if (!ended && consent.isAsked()) {
+      var unused =
+          ports.timer().schedule(SiteConsent.LOOK_MILLIS, () -> guarded(this::reconsiderFromNowOn));
+      tasks.reconsider();
+    }
+  }
+
   private void checkWaits() {
     tasks.masks.ifPresent(SiteMasks::sweep);
     endIfNothingIsOwed();
@@ -362,6 +386,12 @@ public final class ClientCore {
   private void farewell(Farewell farewell) {
     AgentEnding over = AgentEnding.after(farewell);
     LOG.info("site={} {}", setup.site(), over.message());
+    consent.ended(
+        farewell.getRunId(),
+        farewell.getCompleted()
+            ? "completed"
+            : farewell.getReason().startsWith("stopped") ? "stopped" : "failed",
+        farewell.getReason());
     tasks.jobEnded(farewell.getRunId(), over.message());
     tasks.masks.ifPresent(masks -> masks.ended(farewell.getRunId()));
     tasks.tidy(false);
@@ -453,6 +483,13 @@ public final class ClientCore {
     private WireConnection connection; // once it has opened
 
     @Override
+    public List<String> capabilities() {
+      return Caller.KNOWN.stream()
+          .filter(each -> consent.isAsked() || !each.equals(Caller.CONSENT))
+          .toList();
+    }
+
+    @Override
     public void opened(WireConnection opened) {
       execute(
           () -> {
@@ -515,6 +552,10 @@ public final class ClientCore {
                           new AgentEnding(
                               AgentEnding.Kind.REFUSED,
                               "site " + setup.site() + " refuses the job: " + why)));
+        }
+        case JOB_NEWS -> {
+          consent.heard(message.getJobNews());
+          tasks.reconsider();
         }
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());
         case TASK_OUTCOME -> tasks.outcome(message.getTaskOutcome());

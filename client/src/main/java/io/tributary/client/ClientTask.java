@@ -49,7 +49,7 @@ final class ClientTask {
   }
 
   final TaskId id;
-  private final Digest job;
+  final Digest job;
   private final Digest model;
   private final AtomicLong nextReportMillis = new AtomicLong(Long.MIN_VALUE);
 

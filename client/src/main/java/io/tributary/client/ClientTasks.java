@@ -9,6 +9,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
@@ -20,6 +21,7 @@ import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.CheckRequest;
@@ -33,8 +35,10 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -80,6 +84,7 @@ final class ClientTasks {
   private final SiteSetup setup;
   private final ClientPorts ports;
   private final TaskAdmission admission;
+  private final SiteConsent consent;
   private final ClientTraining training;
   final Optional<SiteMasks> masks;
   private final ClientStorage storage;
@@ -120,7 +125,9 @@ final class ClientTasks {
       ClientStorage storage,
       ClientPorts ports,
       Executor agentThread,
-      CrashPoint crash) {
+      CrashPoint crash,
+      SiteConsent consent) {
+    this.consent = consent;
     this.setup = setup;
     this.ports = ports;
     this.admission = new TaskAdmission(setup, trainer, storage);
@@ -177,6 +184,9 @@ final class ClientTasks {
   void connected(WireConnection opened) {
     connection = opened;
     useful = false;
+    if (!awaitsReceipt()) {
+      dropIfRefused();
+    }
     if (current != null) {
       tell(current);
     }
@@ -184,9 +194,32 @@ final class ClientTasks {
 
   /** The connection of the moment is gone, or about to go: nothing more is said on it. */
   void disconnected() {
+    consent.disconnected();
     waitingOffer = null;
     forget();
     connection = null;
+  }
+
+  /** Acts on the steward's decisions and on the time of day. */
+  void reconsider() {
+    if (!awaitsReceipt()) {
+      dropIfRefused();
+    }
+    if (connection != null) {
+      consent.tell(
+          current == null || current.state instanceof State.Refused ? null : current.id.runId(),
+          connection::send);
+    }
+  }
+
+  /** Ends the task at hand if its approval is gone. */
+  private void dropIfRefused() {
+    if (current != null
+        && !(current.state instanceof State.Refused)
+        && !consent.approval(current.job).agrees()) {
+      drop(Level.WARN, "its job is not approved any more");
+      forget();
+    }
   }
 
   /** Whether messages are still taken and sent. */
@@ -283,7 +316,7 @@ final class ClientTasks {
         connection.send(
             ClientMessages.masked(
                 ClientMessages.uploadOffer(
-                    task.id, update.manifest(), update.weight(), update.metrics()),
+                    task.id, update.manifest(), update.weight(), allowed(update.metrics())),
                 siteKey(task),
                 update.context()));
         await("no answer to the upload offer");
@@ -295,22 +328,34 @@ final class ClientTasks {
       connection.send(ClientMessages.refused(task.id, refused.reason()));
     } else if (task.state instanceof State.ReportReady ready && awaited == null) {
       LocalEvaluation evaluation = ready.evaluation();
+      AnswerSums answers =
+          setup.policy().lets(SitePolicy.SCORES) ? evaluation.answers() : AnswerSums.NONE;
       connection.send(
           ClientMessages.report(
               task.id,
               evaluation.lossTotal(),
               evaluation.exampleCount(),
-              evaluation.answers().counts(),
-              evaluation.answers().sums()));
+              answers.counts(),
+              answers.sums()));
       await("no outcome of the task");
     }
+  }
+
+  private Map<String, Double> allowed(Map<String, Double> metrics) {
+    Map<String, Double> allowed = new LinkedHashMap<>(metrics);
+    allowed.keySet().removeIf(name -> !setup.policy().lets(name));
+    return allowed;
   }
 
   /** Answers whether this site could take part in a job; the task at hand goes on. */
   void check(CheckRequest request) {
     connection.send(
         ClientMessages.checked(
-            request.getId(), admission.check(request.getJobJson().toByteArray())));
+            request.getId(),
+            consent
+                .objection(request.getJobJson().toByteArray())
+                .map(why -> new SiteCheck(null, why))
+                .orElseGet(() -> admission.check(request.getJobJson().toByteArray()))));
   }
 
   // ---- the offer and its model ----
@@ -320,6 +365,7 @@ final class ClientTasks {
     TaskId id = TaskId.fromProto(offer.getKey());
     Manifest model = Manifest.fromProto(offer.getModel(), setup.limits());
     Digest job = Digest.sha256(offer.getJobJson().toByteArray());
+    reconsider();
     boolean again = current != null && current.isOfferedAgainBy(id, job, model.digest());
     if (!again && awaitsReceipt() && current.unanswered < MAX_UNANSWERED) {
       LOG.info("task={} waits until an older update is answered for", id);
@@ -336,6 +382,11 @@ final class ClientTasks {
             current.mayBeCommitted()
                 ? "the coordinator never says what became of it, and offers " + id
                 : "the coordinator has moved on, and offers " + id);
+      }
+      reconsider();
+      if (consent.isAwayFor(id.runId())) {
+        forget();
+        return;
       }
       current = new ClientTask(id, job, model.digest());
       begin(current, offer, model);
@@ -364,6 +415,12 @@ final class ClientTasks {
 
   private void begin(ClientTask task, TaskOffer offer, Manifest model) {
     try {
+      consent
+          .objection(offer.getJobJson().toByteArray())
+          .ifPresent(
+              why -> {
+                throw new TaskRefusedException(why);
+              });
       TaskOrder order =
           admission.admit(
               task.id,
@@ -451,7 +508,7 @@ final class ClientTasks {
             .taskExecutor()
             .submit(
                 task.id,
-                work,
+                consent.metered(order, work),
                 (done, total) -> {
                   if ((total > 0 && done >= total) || task.mayReport(ports.clock().millis())) {
                     agentThread.execute(() -> progressed(task, done, total));
@@ -507,6 +564,7 @@ final class ClientTasks {
    */
   void uploadStatus(UploadStatus status) {
     TaskId id = TaskId.fromProto(status.getKey());
+    dropIfRefused(); // what the coordinator still asks for, it has not counted
     ClientTask uploading = told;
     if (uploading == null
         || !uploading.id.equals(id)

@@ -169,6 +169,10 @@ final class ClientTraining {
   LocalEvaluation evaluate(TaskOrder order, ModelDownload model, TaskControl control)
       throws IOException {
     UpdateTerms terms = order.terms();
+    if (!policy.lets(SitePolicy.LOSS)) {
+      throw new TaskRefusedException(
+          "this site's policy.metrics lets no " + SitePolicy.LOSS + " leave");
+    }
     control.progress(0, terms.plan().evaluationExamples());
     if (terms.privacy() != null) {
       return evaluateOnce(order, model, control);

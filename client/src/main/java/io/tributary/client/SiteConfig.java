@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import io.tributary.client.data.DataSource;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.audit.EventCommand;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -44,6 +46,8 @@ import java.util.Map;
  * @param trainers of networks that are not of the family
  * @param privacy the budget of this site's records; null for no bound
  * @param admin where the site's page and metrics are; null for a free port
+ * @param onEvent runs when a job waits for a person, ends or fails; or null
+ * @param syslog host and port that get the audit's lines too; or null
  */
 public record SiteConfig(
     Coordinator coordinator,
@@ -56,7 +60,9 @@ public record SiteConfig(
     String tokenizer,
     List<TrainerRules> trainers,
     SiteBudget privacy,
-    Admin admin) {
+    Admin admin,
+    EventCommand onEvent,
+    String syslog) {
   private static final int MAX_TRAINERS = 64;
 
   /**
@@ -159,7 +165,19 @@ public record SiteConfig(
       String tokenizer,
       List<TrainerRules> trainers) {
     this(
-        coordinator, tls, home, data, policy, reconnect, training, tokenizer, trainers, null, null);
+        coordinator,
+        tls,
+        home,
+        data,
+        policy,
+        reconnect,
+        training,
+        tokenizer,
+        trainers,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** Fills defaults and checks that everything is there. */
@@ -232,7 +250,14 @@ public record SiteConfig(
         tokenizer,
         trainers,
         privacy,
-        admin);
+        admin,
+        onEvent,
+        syslog);
+  }
+
+  /** Where this site writes down who did what. */
+  public Audit audit(Clock clock) {
+    return new Audit(homePath(), onEvent, syslog, clock);
   }
 
   /** {@link #home} as a path. */
@@ -263,7 +288,9 @@ public record SiteConfig(
         tokenizer == null ? null : resolve(directory, tokenizer),
         trainers.stream().map(trainer -> trainer.resolvedAgainst(directory)).toList(),
         privacy,
-        admin);
+        admin,
+        onEvent == null ? null : onEvent.resolvedAgainst(directory),
+        syslog);
   }
 
   private static String resolve(Path directory, String path) {

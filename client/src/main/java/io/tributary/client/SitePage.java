@@ -3,6 +3,7 @@ package io.tributary.client;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.common.audit.Audit;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.page.Metrics;
@@ -36,14 +37,26 @@ final class SitePage implements PageServer.Subject {
 
   private final SiteConfig config;
   private final ClientCore core;
+  private final Audit audit;
   private final SiteName site;
   private final Supplier<Instant> certificateEnd;
 
-  SitePage(SiteConfig config, ClientCore core, SiteName site, Supplier<Instant> certificateEnd) {
+  SitePage(
+      SiteConfig config,
+      ClientCore core,
+      SiteName site,
+      Supplier<Instant> certificateEnd,
+      Audit audit) {
+    this.audit = audit;
     this.config = config;
     this.core = core;
     this.site = site;
     this.certificateEnd = certificateEnd;
+  }
+
+  @Override
+  public Audit audit() {
+    return audit;
   }
 
   @Override
@@ -137,6 +150,20 @@ final class SitePage implements PageServer.Subject {
                     .limit(SHOWN)
                     .map(model -> row(model.getFileName(), Cell.of(model, Look.CODE)))
                     .toList()),
+            new Sheet.Table(
+                "Jobs before the steward: tributary client explain, approve, refuse",
+                List.of("job", "state", "by", "digest"),
+                new Approvals(config.homePath(), audit)
+                    .list().stream()
+                        .limit(SHOWN)
+                        .map(
+                            job ->
+                                row(
+                                    job.name(),
+                                    job.state(),
+                                    job.by(),
+                                    Cell.of(job.digest(), Look.CODE)))
+                        .toList()),
             leaving(tasks.lastTerms()),
             new Sheet.Table(
                 "What was asked last",
@@ -177,7 +204,7 @@ final class SitePage implements PageServer.Subject {
                     .toList())));
   }
 
-  private static Sheet.Section leaving(Optional<UpdateTerms> last) {
+  private Sheet.Section leaving(Optional<UpdateTerms> last) {
     Map<String, Cell> facts =
         last.map(
                 terms ->
@@ -196,14 +223,19 @@ final class SitePage implements PageServer.Subject {
                             + " bytes, its weight "
                             + terms.weight()
                             + terms.job().trainingMetrics().stream()
+                                .filter(config.policy()::lets)
                                 .map(name -> ", " + name)
                                 .collect(Collectors.joining()),
                         "each evaluation",
-                        (terms.privacy() == null
-                                ? "the loss, and counts or sums of the answers, over "
-                                : "the loss with noise, over ")
-                            + terms.plan().evaluationExamples()
-                            + " examples",
+                        !config.policy().lets(SitePolicy.LOSS)
+                            ? "nothing"
+                            : (terms.privacy() == null
+                                    ? config.policy().lets(SitePolicy.SCORES)
+                                        ? "the loss, and counts or sums of the answers, over "
+                                        : "the loss over "
+                                    : "the loss with noise, over ")
+                                + terms.plan().evaluationExamples()
+                                + " examples",
                         "masks",
                         terms.job().masksUpdates()
                             ? Cell.of(

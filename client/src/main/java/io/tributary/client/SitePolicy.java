@@ -1,22 +1,35 @@
 package io.tributary.client;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.masks.Members;
+import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +46,16 @@ import java.util.stream.Stream;
  *     to be real
  * @param leastSum refuses jobs without masks, and masked ones with a smaller quorum
  * @param repeatMasked allows a model again from which a masked round was published; default false
+ * @param jobs the only ones that are taken: digests, or names with {@code *} for any text
+ * @param models likewise: presets, or digests of models or of their programs
+ * @param maxRounds most updates for one job
+ * @param maxBytes of all updates for one job
+ * @param maxHours of training and evaluating for one job
+ * @param leastCohort fewest updates with which a job may close a round
+ * @param maxEpsilon refuses jobs that do not protect records, or with a larger epsilon
+ * @param metrics the only ones that may leave; default: all
+ * @param quietHours such as {@code mon-fri 07:00-18:00 Europe/Berlin}: no task is begun then
+ * @param approval whether a person has to approve each job
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -41,7 +64,40 @@ public record SitePolicy(
     List<String> columns,
     String trustedSites,
     Integer leastSum,
-    Boolean repeatMasked) {
+    Boolean repeatMasked,
+    List<String> jobs,
+    List<String> models,
+    Integer maxRounds,
+    Long maxBytes,
+    Double maxHours,
+    Integer leastCohort,
+    Double maxEpsilon,
+    List<String> metrics,
+    @JsonFormat(with = JsonFormat.Feature.ACCEPT_SINGLE_VALUE_AS_ARRAY) List<String> quietHours,
+    Approval approval) {
+  static final String LOSS = "held-out-loss";
+  static final String SCORES = "scores";
+  private static final List<String> METRICS =
+      List.of(JobSpec.TRAINING_METRICS.get(0), JobSpec.HELD_OUT_ACCURACY, LOSS, SCORES);
+  private static final List<String> DAYS = List.of("mon", "tue", "wed", "thu", "fri", "sat", "sun");
+  private static final Pattern QUIET =
+      Pattern.compile(
+          "(?:(DAY)(?:-(DAY))? )?(\\d\\d:\\d\\d)-(\\d\\d:\\d\\d)(?: (\\S+))?"
+              .replace("DAY", String.join("|", DAYS)));
+
+  /** Who lets a job in that is within all bounds. */
+  public enum Approval {
+    /** Nobody has to. */
+    AUTOMATIC,
+    /** A person at the site. */
+    STEWARD;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
   /** 1 GiB, 10 million steps. */
   public static final SitePolicy DEFAULT = new SitePolicy(null, null);
 
@@ -53,11 +109,45 @@ public record SitePolicy(
 
   /** A policy of bounds alone. */
   public SitePolicy(Long maxModelBytes, Long maxStepsPerTask) {
-    this(maxModelBytes, maxStepsPerTask, null, null, null, null, null);
+    this(
+        maxModelBytes,
+        maxStepsPerTask,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
-  /** Fills defaults and checks both bounds. */
+  /** Fills defaults and checks all bounds. */
   public SitePolicy {
+    approval = approval == null ? Approval.AUTOMATIC : approval;
+    jobs = words(jobs);
+    models = words(models);
+    metrics = words(metrics);
+    quietHours = words(quietHours);
+    if (metrics != null && !METRICS.containsAll(metrics)) {
+      throw new IllegalArgumentException(
+          "policy.metrics is %s but must name some of %s".formatted(metrics, METRICS));
+    }
+    for (String hours : quietHours == null ? List.<String>of() : quietHours) {
+      var unusedChecked = covers(hours, Instant.EPOCH);
+    }
+    positive("max-rounds", maxRounds);
+    positive("max-bytes", maxBytes);
+    positive("max-hours", maxHours);
+    positive("least-cohort", leastCohort);
+    positive("max-epsilon", maxEpsilon);
     oneClass = oneClass != null && oneClass;
     repeatMasked = Boolean.TRUE.equals(repeatMasked);
     if (leastSum != null) {
@@ -71,8 +161,8 @@ public record SitePolicy(
   }
 
   /**
-   * Why this site will not hold the job's model, if so. Cheap even for a job made to be costly: a
-   * job cannot have more layers than {@link
+   * Why this site will not take the job, whatever its data is. Cheap even for a job made to be
+   * costly: a job cannot have more layers than {@link
    * io.tributary.common.model.TransformerConfig#MAX_LAYERS}.
    */
   Optional<String> objectionToModel(JobSpec job) {
@@ -91,7 +181,111 @@ public record SitePolicy(
         ? Optional.of(
             "the model has %s bytes but this site's policy.max-model-bytes is %s"
                 .formatted(bytes, maxModelBytes))
-        : objectionToSum(job);
+        : objectionToSum(job).or(() -> objectionToTerms(job));
+  }
+
+  private Optional<String> objectionToTerms(JobSpec job) {
+    String why = null;
+    ExternalConfig external = job.model().external();
+    if (jobs != null && !allows(jobs, job.name(), List.of(Sha256.hex(job.toJson())))) {
+      why = "this site's policy.jobs has neither the job's name nor its digest";
+    } else if (models != null
+        && !allows(
+            models,
+            Objects.toString(job.model().preset(), ""),
+            List.of(modelDigest(job), external == null ? "" : external.program()))) {
+      why = "this site's policy.models has neither the model's preset nor its digest";
+    } else if (leastCohort != null && job.round().quorum() < leastCohort) {
+      why =
+          "a round may close with %d updates (round.quorum) but this site's policy.least-cohort is %d"
+              .formatted(job.round().quorum(), leastCohort);
+    } else if (maxEpsilon != null
+        && !(job.protectsRecords() && job.privacy().epsilon() <= maxEpsilon)) {
+      why =
+          "this site's policy.max-epsilon is %s: state privacy.protect: record, and no larger epsilon"
+              .formatted(maxEpsilon);
+    }
+    return Optional.ofNullable(why).or(() -> objectionToUpdates(job, job.rounds()));
+  }
+
+  /** Why this site will not make so many updates for one job, if so. */
+  Optional<String> objectionToUpdates(JobSpec job, long updates) {
+    if (maxRounds != null && updates > maxRounds) {
+      return Optional.of(
+          "the job asks for %d updates but this site's policy.max-rounds is %d"
+              .formatted(updates, maxRounds));
+    }
+    return Optional.ofNullable(maxBytes)
+        .map(any -> updates * (job.updateBytes() + Members.mostTrailerBytes(job)))
+        .filter(bytes -> bytes > maxBytes)
+        .map(
+            bytes ->
+                "%d updates have %d bytes but this site's policy.max-bytes is %d"
+                    .formatted(updates, bytes, maxBytes));
+  }
+
+  /** Of the job's {@code model} block. */
+  static String modelDigest(JobSpec job) {
+    return Sha256.hex(ConfigReader.toCanonicalJson(job.model()));
+  }
+
+  /** No name is as long as a digest, so none can pass for one. */
+  private static boolean allows(List<String> entries, String name, List<String> digests) {
+    return entries.stream()
+        .anyMatch(
+            entry ->
+                !entry.isEmpty()
+                    && (digests.contains(entry)
+                        || name.matches(Pattern.quote(entry).replace("*", "\\E.*\\Q"))));
+  }
+
+  boolean lets(String metric) {
+    return metrics == null || metrics.contains(metric);
+  }
+
+  /** The quiet hours in which an instant lies. */
+  Optional<String> quietAt(Instant now) {
+    return Stream.ofNullable(quietHours)
+        .flatMap(List::stream)
+        .filter(hours -> covers(hours, now))
+        .findFirst();
+  }
+
+  /** Hours over midnight belong to the day on which they begin. */
+  private static boolean covers(String hours, Instant now) {
+    Matcher parts = QUIET.matcher(hours);
+    try {
+      var unusedOrNoGroups = parts.matches();
+      LocalTime from = LocalTime.parse(parts.group(3));
+      LocalTime to = LocalTime.parse(parts.group(4).replace("24:00", "00:00"));
+      LocalDateTime shifted =
+          LocalDateTime.ofInstant(
+                  now, parts.group(5) == null ? ZoneId.systemDefault() : ZoneId.of(parts.group(5)))
+              .minusSeconds(from.toSecondOfDay());
+      int first = DAYS.indexOf(Objects.toString(parts.group(1), "mon"));
+      int last =
+          DAYS.indexOf(Objects.toString(parts.group(2), Objects.toString(parts.group(1), "sun")));
+      return Math.floorMod(shifted.getDayOfWeek().getValue() - 1 - first, DAYS.size())
+              <= Math.floorMod(last - first, DAYS.size())
+          && (from.equals(to)
+              || shifted.toLocalTime().isBefore(to.minusSeconds(from.toSecondOfDay())));
+    } catch (DateTimeException | IllegalStateException e) {
+      throw new IllegalArgumentException(
+          "policy.quiet-hours has "
+              + hours
+              + ": write it as 22:00-06:00, or as mon-fri 07:00-18:00 Europe/Berlin",
+          e);
+    }
+  }
+
+  private static List<String> words(List<String> stated) {
+    return stated == null ? null : stated.stream().map(word -> Objects.toString(word, "")).toList();
+  }
+
+  private static void positive(String key, Number value) {
+    if (value != null) {
+      Checks.positive("policy." + key, value.doubleValue());
+    }
   }
 
   /** Why this site's update would be hidden among too few, if so. */

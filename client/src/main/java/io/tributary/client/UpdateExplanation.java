@@ -13,12 +13,14 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.masks.Members;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.ChunkHeader;
+import io.tributary.common.wire.v1.Consent;
 import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.Heartbeat;
 import io.tributary.common.wire.v1.Hello;
@@ -37,6 +39,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Exactly what would leave this site for a job, said before anything leaves: the content of {@code
@@ -66,6 +69,9 @@ import java.util.Set;
  * @param staysHome what never leaves
  * @param privacy what a private job promises and costs; null for another job
  * @param masks what masks hide of the update, and from whom
+ * @param withheld what the site's {@code policy.metrics} keeps back of an evaluation
+ * @param jobDigest for {@code policy.jobs}
+ * @param modelDigest for {@code policy.models}
  */
 public record UpdateExplanation(
     String site,
@@ -86,7 +92,10 @@ public record UpdateExplanation(
     List<Message> messages,
     List<String> staysHome,
     List<String> privacy,
-    List<String> masks) {
+    List<String> masks,
+    List<String> withheld,
+    String jobDigest,
+    String modelDigest) {
 
   /**
    * One tensor of an update.
@@ -119,6 +128,7 @@ public record UpdateExplanation(
           LogRequest.getDescriptor(),
           OpenAnswer.getDescriptor(),
           CheckAnswer.getDescriptor(),
+          Consent.getDescriptor(),
           ModelRequest.getDescriptor(),
           CertificateRequest.getDescriptor(),
           Refusal.getDescriptor());
@@ -214,6 +224,8 @@ public record UpdateExplanation(
               job, config.policy(), config.training(), () -> trainer.records(job), account);
       return explained(
           site,
+          job,
+          config.policy(),
           config.training(),
           new UpdateTerms(terms, WireLimits.DEFAULT),
           refusal,
@@ -246,6 +258,8 @@ public record UpdateExplanation(
     LocalPlan plan = trainer.plan(training.chosen(job));
     return explained(
         site,
+        job,
+        policy,
         training,
         new UpdateTerms(job, plan, limits),
         policy.objectionToSteps(plan.steps()).orElse(null),
@@ -254,6 +268,8 @@ public record UpdateExplanation(
 
   private static UpdateExplanation explained(
       SiteName site,
+      JobSpec offered,
+      SitePolicy policy,
       SiteTraining training,
       UpdateTerms terms,
       String refusal,
@@ -284,12 +300,15 @@ public record UpdateExplanation(
         terms.weight(),
         plan.steps(),
         training.stepsOrigin(job),
-        job.trainingMetrics(),
+        job.trainingMetrics().stream().filter(policy::lets).toList(),
         plan.evaluationExamples(),
         SITE_MESSAGES.stream().map(UpdateExplanation::explain).toList(),
         STAYS_HOME,
         privacy,
-        List.of());
+        List.of(),
+        Stream.of(SitePolicy.LOSS, SitePolicy.SCORES).filter(name -> !policy.lets(name)).toList(),
+        Sha256.hex(offered.toJson()),
+        SitePolicy.modelDigest(offered));
   }
 
   private static Message explain(Descriptor message) {
@@ -316,6 +335,7 @@ public record UpdateExplanation(
   public String text() {
     StringBuilder out = new StringBuilder();
     line(out, "What leaves site %s for job %s", site, job);
+    line(out, "  digest of the job    %s\n  digest of its model  %s", jobDigest, modelDigest);
     if (refusal != null) {
       line(out, "\nNothing: this site refuses the job, because %s.\nIf it did not:", refusal);
     }
@@ -340,7 +360,9 @@ public record UpdateExplanation(
     line(out, "\nWith the update:");
     line(out, "  weight %,d, from %,d training examples here", weight, exampleCount);
     metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
-    if (privacy != null) {
+    if (withheld.contains(SitePolicy.LOSS)) {
+      line(out, "\nFor each evaluation: nothing, by policy.metrics.");
+    } else if (privacy != null) {
       line(
           out,
           "\n"
@@ -351,13 +373,15 @@ public record UpdateExplanation(
       String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
       line(out, evaluation, evaluationExamples);
       line(out, "on held-out data (bytes, tokens, whole texts or rows), and that count.");
-      line(
-          out,
-          "Of classes also: how many of these examples each class has, how often it was answered,");
-      line(
-          out,
-          "and with which probability, in %d steps. Of a number: the sums of labels and squares.",
-          AnswerSums.STEPS);
+      if (withheld.isEmpty()) {
+        line(
+            out,
+            "Of classes also: how many of these examples each class has, how often it was answered,");
+        line(
+            out,
+            "and with which probability, in %d steps. Of a number: the sums of labels and squares.",
+            AnswerSums.STEPS);
+      }
     }
     line(out, "\nAll messages that this site sends, with their fields:");
     for (Message message : messages) {

@@ -4,11 +4,20 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.netty.handler.ssl.SslContext;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.PageServer;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsContexts;
+import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.Route;
 import io.tributary.common.wire.SiteCheck;
+import io.tributary.common.wire.WireClient;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
@@ -23,25 +32,40 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
 
 /**
- * Asks a running coordinator through its admin API, found by its home: {@code tributary job} and
- * the demo's table. Every method throws a {@link UserErrorException} when no coordinator answers,
- * or with the coordinator's own words when it says no.
+ * Asks a running coordinator through its admin API, found by its home or its address: {@code
+ * tributary job} and the demo's table. Every method throws a {@link UserErrorException} when no
+ * coordinator answers, or with the coordinator's own words when it says no.
  */
 public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final byte[] NOTHING = {};
   private static final ObjectMapper JSON = JsonMapper.builder().build();
 
-  private final Path home;
+  private final Path home; // on another machine: the person's directory
+  private final Route route; // null on this machine
 
   /** Asks the coordinator that runs in a home. */
   public AdminClient(Path home) {
-    this.home = home;
+    this(null, home);
+  }
+
+  /** Asks at the sites' port, with the directory of a person's certificate. */
+  public AdminClient(Route route, Path identity) {
+    this.route = route;
+    this.home = identity;
+  }
+
+  /** A page of the coordinator's audit, or of its authority's. */
+  public Audit.Page audit(boolean certificates, long place) {
+    return as(
+        get("/v1/audit/" + (certificates ? "certs" : "home") + "/page/" + place), Audit.Page.class);
   }
 
   /** Returns {@code GET /v1/status}. */
@@ -147,8 +171,32 @@ public final class AdminClient implements JobReader {
     return ask("POST", path, body);
   }
 
+  private JsonNode askRemote(String method, String path, byte[] content) {
+    SslContext tls =
+        TlsContexts.forSite(
+            TlsMaterial.loadPerson(home, Clock.systemUTC()), TlsProvider.preferred());
+    try (WireClient wire = new WireClient(Clock.systemUTC())) {
+      PageServer.Answer answer = wire.http(route, tls, method, path, content).join();
+      JsonNode body = JSON.readTree(answer.body());
+      if (answer.code() / 100 != 2) {
+        throw said(answer.code(), body);
+      }
+      return body;
+    } catch (CompletionException | IOException e) {
+      throw failed(
+          "no answer from "
+              + route
+              + ": "
+              + OneLine.of(e.getCause() == null ? e : e.getCause()).replace("this site's", "your"),
+          e);
+    }
+  }
+
   /** By the JDK's older client: the newer one takes longer to start than all the rest. */
   private JsonNode ask(String method, String path, byte[] content) {
+    if (route != null) {
+      return askRemote(method, path, content);
+    }
     try {
       JsonNode endpoint = JSON.readTree(Files.readAllBytes(CoordinatorHome.endpoint(home)));
       String token =
@@ -189,7 +237,7 @@ public final class AdminClient implements JobReader {
     String message = body.path("error").asText();
     for (UserErrorException.Kind kind : UserErrorException.Kind.values()) {
       if (kind.name().equalsIgnoreCase(body.path("kind").asText()) && code < 500 && code != 401) {
-        return new UserErrorException(kind, message);
+        return new UserErrorException(kind, code == 403 ? message + " (status 403)" : message);
       }
     }
     return failed("the coordinator answers " + code + ": " + message, null);

@@ -3,35 +3,54 @@ package io.tributary.coordinator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.AdminHttp;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.NewestMap;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeSet;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * What the person who runs the coordinator can ask it and have it do: JSON over HTTP, on loopback
- * only, behind a {@link PageServer}, which also gets its page and metrics here.
+ * What the person who runs the coordinator can ask it and have it do: JSON over HTTP, by token on
+ * loopback, behind a {@link PageServer} that also gets its page and metrics here, and by
+ * certificate on the sites' port.
  *
  * <pre>
  * GET  /v1/status              {@link JobStatus} of the running job, or else of the newest
@@ -40,6 +59,9 @@ import java.util.function.Function;
  * POST /v1/jobs                a job as YAML or JSON text → 201 and its {@link JobView}
  * GET  /v1/jobs/NAME           {@link JobDetails}
  * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
+ * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
+ * GET  /v1/jobs/NAME/tensors    names and shapes; /weights/N: the model from byte N on, in Base64
+ * GET  /v1/audit/home/page/N    an {@link Audit.Page}; with certs for home, that of the authority
  * POST /v1/jobs/NAME/pause     → 200 and its {@link JobView}; 202 when it will take a while
  * POST /v1/jobs/NAME/resume
  * POST /v1/jobs/NAME/stop
@@ -52,7 +74,35 @@ import java.util.function.Function;
  * <p>An error is an object with {@code error}, a sentence, and {@code kind}, a {@link
  * UserErrorException.Kind} in lower case.
  */
-final class AdminServer implements PageServer.Subject {
+final class AdminServer implements PageServer.Subject, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
+  private static final int PIECE_BYTES = 1 << 20;
+  private static final int REMOTE_THREADS = 4;
+  private static final int MAX_WAITING = 16;
+
+  /** What each role may ask, as method and path. */
+  private static final Map<String, Pattern> RIGHTS =
+      Map.of(
+          "operator", Pattern.compile(".*"),
+          "auditor",
+              Pattern.compile(
+                  "GET /v1/(status|rounds|sites|jobs(/NAME(/(spec|yaml|tensors|rounds/N))?)?|audit/NAME/page/N)"),
+          "viewer",
+              Pattern.compile(
+                  "GET /v1/(status|rounds|sites|jobs(/NAME(/(spec|yaml|tensors|rounds/N))?)?)"),
+          "steward", Pattern.compile("GET /v1/(jobs(/NAME/(spec|yaml))?|audit/NAME/page/N)"));
+
+  /** What the coordinator has written down, and where. */
+  record Books(
+      Audit audit,
+      Ledger ledger,
+      Path home,
+      Path authority,
+      Predicate<PeerIdentity.Person> isRevoked) {}
+
+  /** Who asks; a steward has a site. */
+  private record Asker(String who, String role, String site, String address) {}
+
   private static final long ANSWER_TIMEOUT_MILLIS = 2_000;
   private static final long CHANGE_TIMEOUT_MILLIS = 5_000;
   private static final ObjectMapper JSON = JsonMapper.builder().build();
@@ -61,6 +111,14 @@ final class AdminServer implements PageServer.Subject {
   private static final int MAX_SHEETS = 4;
 
   private final Jobs jobs;
+  private final Books books;
+  private final ExecutorService remote =
+      new ThreadPoolExecutor(
+          REMOTE_THREADS,
+          REMOTE_THREADS,
+          0,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(MAX_WAITING));
   private final Sites sites;
   private final Function<String, JobSheet> newSheet;
   private final BooleanSupplier ready;
@@ -68,7 +126,13 @@ final class AdminServer implements PageServer.Subject {
   private final Map<JobView, JobStatus> resting =
       Collections.synchronizedMap(new NewestMap<>(MAX_SHEETS));
 
-  AdminServer(Jobs jobs, Sites sites, Function<String, JobSheet> newSheet, BooleanSupplier ready) {
+  AdminServer(
+      Jobs jobs,
+      Sites sites,
+      Function<String, JobSheet> newSheet,
+      BooleanSupplier ready,
+      Books books) {
+    this.books = books;
     this.jobs = jobs;
     this.sites = sites;
     this.newSheet = newSheet;
@@ -173,36 +237,222 @@ final class AdminServer implements PageServer.Subject {
   }
 
   @Override
-  public Answer answer(String method, String path, InputStream body) throws IOException {
-    Map<String, Action> methods = methods(path, body);
+  public Audit audit() {
+    return books.audit();
+  }
+
+  @Override
+  public void close() {
+    remote.shutdown();
+  }
+
+  /** Answers on the sites' port. Only persons get a thread. */
+  CompletableFuture<Answer> remote(AdminHttp.Request request) {
+    String what = request.method() + " " + request.path();
+    try {
+      if (!(request.peer() instanceof PeerIdentity.Person person)) {
+        String site =
+            request.peer() instanceof PeerIdentity.Site known ? known.name().value() : null;
+        return CompletableFuture.completedFuture(
+            refusal(
+                new Asker(
+                    site == null ? "stranger" : "site " + site, null, site, request.address()),
+                what,
+                site == null ? 401 : 403,
+                "the admin API needs the certificate of an operator, a steward or an auditor"));
+      }
+      if (books.isRevoked().test(person)) {
+        return CompletableFuture.completedFuture(
+            refusal(
+                new Asker(person.toString(), null, person.site(), request.address()),
+                what,
+                403,
+                "the key of " + person + " is revoked: ask for a new certificate"));
+      }
+      return CompletableFuture.supplyAsync(
+          () -> {
+            try {
+              return answer(
+                  new Asker(person.toString(), person.role(), person.site(), request.address()),
+                  request.method(),
+                  request.path(),
+                  request.body().newInput());
+            } catch (IOException | RuntimeException e) {
+              LOG.warn("{} gets no answer: {}", person, e.toString());
+              return busy();
+            }
+          },
+          remote);
+    } catch (RejectedExecutionException | UserErrorException e) { // or the register cannot be read
+      return CompletableFuture.completedFuture(busy());
+    }
+  }
+
+  private Answer refusal(Asker asker, String request, int code, String reason) {
+    if (audit().isDue(asker.who() + reason)) {
+      audit()
+          .note(
+              asker.who(),
+              "was-refused",
+              "site",
+              asker.site(),
+              "request",
+              request,
+              "peer",
+              asker.address(),
+              "status",
+              code,
+              "reason",
+              reason);
+    }
+    return Answer.error(code, UserErrorException.Kind.REFUSED, reason);
+  }
+
+  @Override
+  public Answer answer(boolean admin, String method, String path, InputStream body)
+      throws IOException {
+    return answer(
+        new Asker(admin ? "admin token" : "view token", admin ? "operator" : "viewer", null, null),
+        method,
+        path,
+        body);
+  }
+
+  private Answer answer(Asker asker, String method, String path, InputStream body)
+      throws IOException {
+    String[] parts = path.split("/", -1);
+    String name = parts.length > 3 ? parts[3] : "";
+    long number = parts.length > 5 && parts[5].matches("\\d{1,18}") ? Long.parseLong(parts[5]) : -1;
+    if (parts.length > 3) {
+      parts[3] = "NAME";
+    }
+    if (parts.length > 5) {
+      parts[5] = number < 0 ? "" : "N";
+    }
+    String route = String.join("/", parts);
+    Map<String, Action> methods = methods(asker, route, name, number, body);
     if (methods.isEmpty()) {
       return Answer.error(
           404,
           "known paths are /v1/status, /v1/rounds, /v1/check, /v1/jobs, /v1/jobs/NAME,"
-              + " /v1/jobs/NAME/{spec,pause,resume,stop}, /v1/sites and"
+              + " /v1/jobs/NAME/{spec,rounds/N,tensors,weights/N,pause,resume,stop}, /v1/audit/home/page/N, /v1/sites and"
               + " /v1/sites/NAME/{eject,readmit}");
     }
     Action action = methods.get(method);
     if (action == null) {
       return Answer.onlyMethods(String.join(", ", new TreeSet<>(methods.keySet())));
     }
+    String request = method + " " + path;
+    if (!RIGHTS.get(asker.role()).matcher(method + " " + route).matches()) {
+      return refusal(
+          asker,
+          request,
+          403,
+          "the role %s may not %s %s: ask an operator".formatted(asker.role(), method, route));
+    }
+    boolean looks = method.equals("GET");
+    String site = route.startsWith("/v1/sites/") ? name : asker.site();
+    Answer answer;
     try {
-      return action.answer();
-    } catch (UserErrorException e) { // of a job's text or a site's name
-      return explained(e);
+      if (!looks) {
+        audit()
+            .require(
+                asker.who(), "asked", "request", request, "site", site, "peer", asker.address());
+      }
+      answer = action.answer();
+    } catch (UserErrorException e) { // of a job's text, a site's name, or the audit
+      answer = explained(e);
+    }
+    if (looks && audit().isDue(asker.who() + route + (answer.code() == 200 ? name : ""))) {
+      audit()
+          .note(asker.who(), "looked", "request", request, "site", site, "peer", asker.address());
+    } else if (!looks && answer.code() >= 400) {
+      audit()
+          .note(
+              asker.who(),
+              "was-refused",
+              "request",
+              request,
+              "site",
+              site,
+              "status",
+              answer.code(),
+              "reason",
+              JSON.readTree(answer.body()).path("error").asText());
+    }
+    return answer;
+  }
+
+  private JobViews views() {
+    return new JobViews(books.ledger(), books.home(), row -> "");
+  }
+
+  private Answer rounds(String job, long first) {
+    List<String> all = books.ledger().records(views().named(job).runId());
+    StringJoiner some = new StringJoiner(",", "[", "]");
+    for (long i = first; i < all.size() && some.length() < PIECE_BYTES; i++) {
+      some.add(all.get((int) i));
+    }
+    return new Answer(200, "application/json", some.toString(), null);
+  }
+
+  private Answer weights(String name, long offset) {
+    JobView job = views().of(views().named(name));
+    if (job.modelDigest() == null) {
+      throw UserErrorException.failed("job " + name + " has no model yet: wait until it runs");
+    }
+    try (FileChannel file =
+        FileChannel.open(
+            new ModelDirectory(Path.of(job.modelDirectory())).weightsFile(job.modelDigest()))) {
+      return Answer.of(
+          200,
+          Channels.newInputStream(file.position(Math.min(offset, file.size())))
+              .readNBytes(PIECE_BYTES));
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "the model of job %s cannot be read (%s): if the job runs, ask again".formatted(name, e),
+          e);
     }
   }
 
-  private Map<String, Action> methods(String path, InputStream body) {
-    String[] parts = path.split("/", -1);
-    String name = parts.length > 3 ? parts[3] : "";
-    if (parts.length > 3) {
-      parts[3] = "NAME";
-    }
-    return switch (String.join("/", parts)) {
+  private Answer auditPage(Asker asker, String name, long place) {
+    Audit.Page page = Audit.page(name.equals("certs") ? books.authority() : books.home(), place);
+    return Answer.of(
+        200,
+        asker.site() == null
+            ? page
+            : new Audit.Page(
+                page.lines().stream()
+                    .filter(line -> line.contains(",\"site\":\"" + asker.site() + "\""))
+                    .toList(),
+                page.next(),
+                false));
+  }
+
+  private Map<String, Action> methods(
+      Asker asker, String route, String name, long number, InputStream body) {
+    return switch (route) {
+      case "/v1/audit/NAME/page/N" -> Map.of("GET", () -> auditPage(asker, name, number));
+      case "/v1/jobs/NAME/rounds/N" -> Map.of("GET", () -> rounds(name, number));
+      case "/v1/jobs/NAME/weights/N" -> Map.of("GET", () -> weights(name, number));
+      case "/v1/jobs/NAME/tensors" ->
+          Map.of(
+              "GET",
+              () ->
+                  seen(
+                      jobs.spec(name)
+                          .thenApply(
+                              job ->
+                                  job.modelConfig().layout().tensors().stream()
+                                      .map(
+                                          tensor ->
+                                              Map.of(
+                                                  "name", tensor.name(), "shape", tensor.shape()))
+                                      .toList())));
       case "/v1/status" -> Map.of("GET", () -> seen(jobs.status()));
       case "/v1/rounds" -> Map.of("GET", () -> seen(jobs.status().thenApply(JobStatus::history)));
-      case "/v1/jobs" -> Map.of("GET", () -> seen(jobs.list()), "POST", () -> submit(body));
+      case "/v1/jobs" ->
+          Map.of("GET", () -> seen(jobs.list()), "POST", () -> submit(asker, job(body)));
       case "/v1/jobs/NAME" -> Map.of("GET", () -> seen(jobs.show(name)));
       case "/v1/jobs/NAME/spec" ->
           Map.of("GET", () -> seen(jobs.spec(name).thenApply(AdminServer::canonical)));
@@ -239,8 +489,23 @@ final class AdminServer implements PageServer.Subject {
     return ConfigReader.readYamlText(text, JobSpec.class, "the submitted job");
   }
 
-  private Answer submit(InputStream body) throws IOException {
-    return done(jobs.submit(job(body)), CHANGE_TIMEOUT_MILLIS, 201)
+  private Answer submit(Asker asker, JobSpec job) {
+    return done(
+            jobs.submit(job)
+                .thenApply(
+                    view -> {
+                      audit()
+                          .note(
+                              asker.who(),
+                              "submitted",
+                              "run",
+                              view.runId(),
+                              "job",
+                              Sha256.hex(job.toJson()));
+                      return view;
+                    }),
+            CHANGE_TIMEOUT_MILLIS,
+            201)
         .orElseGet(
             () ->
                 Answer.error(

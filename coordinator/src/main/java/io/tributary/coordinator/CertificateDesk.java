@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import com.google.protobuf.ByteString;
 import io.tributary.certs.SigningRequest;
 import io.tributary.certs.SiteRegister;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.Certificates;
@@ -28,6 +29,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -51,6 +53,8 @@ final class CertificateDesk implements Registrar, AutoCloseable {
   private final boolean registered;
   private final List<X509Certificate> own;
   private final Clock clock;
+  private final Audit audit;
+  private final AtomicLong untold = new AtomicLong(); // strangers
   private final ScheduledExecutorService watching =
       Executors.newScheduledThreadPool(2, CertificateDesk::thread);
   private final ExecutorService signing =
@@ -70,7 +74,8 @@ final class CertificateDesk implements Registrar, AutoCloseable {
    * @param own certificates of whose expiry the operator is warned
    * @throws UserErrorException when it is not known who is revoked
    */
-  CertificateDesk(Path directory, List<X509Certificate> own, Clock clock) {
+  CertificateDesk(Path directory, List<X509Certificate> own, Clock clock, Audit audit) {
+    this.audit = audit;
     this.register = new SiteRegister(directory, clock);
     this.registered = register.exists();
     this.revocations = registered ? register.revocations() : Set.of();
@@ -181,6 +186,13 @@ final class CertificateDesk implements Registrar, AutoCloseable {
     try {
       List<X509Certificate> chain = site.map(register::renew).orElseGet(() -> enrol(request));
       X509Certificate given = chain.get(0);
+      audit.note(
+          "site " + Certificates.owner(given),
+          site.isPresent() ? "renewed" : "enrolled",
+          "site",
+          Certificates.owner(given),
+          "key",
+          Certificates.fingerprint(given.getPublicKey()));
       LOG.info(
           "site={} {}: key {}, valid until {}",
           Certificates.owner(given),
@@ -246,5 +258,32 @@ final class CertificateDesk implements Registrar, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Once a minute for each name, and once for all who have none: anybody can knock. */
+  @Override
+  public void refused(String peer, String reason) {
+    String who = peer.replaceFirst(" at \\S+$", "");
+    boolean stranger = who.equals("peer");
+    untold.addAndGet(stranger ? 1 : 0);
+    if (audit.isDue(stranger ? who : who + reason.replaceFirst("(: [A-Z_]+).*", "$1"))) {
+      audit.note(
+          stranger ? "stranger" : who,
+          "was-refused",
+          "site",
+          who.startsWith("site ") ? who.substring("site ".length()) : null,
+          "peer",
+          peer,
+          "reason",
+          reason,
+          "times",
+          stranger ? untold.getAndSet(0) : 1);
+    }
+  }
+
+  /** Whether a person's key does not count any more. */
+  boolean isRevoked(PeerIdentity.Person person) {
+    return registered
+        && register.isRevoked(new PeerIdentity.Site(person.name(), person.certificate()));
   }
 }

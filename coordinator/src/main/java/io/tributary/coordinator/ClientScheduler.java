@@ -62,6 +62,33 @@ final class ClientScheduler {
 
   private boolean allTouched;
 
+  private final Map<String, Set<SiteName>> withheld = new HashMap<>(); // by job
+  private final Set<String> parked = new HashSet<>();
+
+  /** Hides a site from a job that does not lease it, or shows it again. */
+  void withhold(String runId, SiteName site, boolean hidden) {
+    Set<SiteName> sites = withheld.computeIfAbsent(runId, any -> new HashSet<>());
+    if (hidden ? sites.add(site) : sites.remove(site)) {
+      touched.add(site);
+    }
+  }
+
+  /** The connected sites that are not withheld from a job, whoever uses them now. */
+  Set<SiteName> willing(String runId) {
+    Set<SiteName> sites = new HashSet<>(connected);
+    sites.removeAll(withheld.getOrDefault(runId, Set.of()));
+    return sites;
+  }
+
+  /** A parked job has the turn only if all are parked. Returns whether that is news. */
+  boolean park(String runId, boolean waits) {
+    return waits ? parked.add(runId) : parked.remove(runId);
+  }
+
+  int parkedJobs() {
+    return parked.size();
+  }
+
   /** A job starts; it joins the end of the line. */
   void join(String runId) {
     if (line.contains(runId)) {
@@ -73,6 +100,8 @@ final class ClientScheduler {
   /** A job ends or pauses: its leases end, and nothing is shown to it any more. */
   void leave(String runId) {
     line.remove(runId);
+    withheld.remove(runId);
+    parked.remove(runId);
     begun.remove(runId);
     turn = turn.filter(holder -> !holder.equals(runId));
     shown.values().removeIf(runId::equals);
@@ -211,8 +240,9 @@ final class ClientScheduler {
     Optional<String> turnBefore = turn;
     turn =
         line.stream()
-            .filter(runId -> !leasesAny(runId))
+            .filter(runId -> !parked.contains(runId) && !leasesAny(runId))
             .findFirst()
+            .or(() -> line.stream().filter(runId -> !parked.contains(runId)).findFirst())
             .or(() -> Optional.ofNullable(line.peekFirst()));
     if (allTouched || !turn.equals(turnBefore)) {
       touched.addAll(connected);
@@ -284,6 +314,8 @@ final class ClientScheduler {
       return Optional.empty();
     }
     Lease lease = leases.get(site);
-    return lease != null ? Optional.of(lease.runId()) : turn;
+    return lease != null
+        ? Optional.of(lease.runId())
+        : turn.filter(runId -> !withheld.getOrDefault(runId, Set.of()).contains(site));
   }
 }

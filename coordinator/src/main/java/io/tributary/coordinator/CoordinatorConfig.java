@@ -1,5 +1,7 @@
 package io.tributary.coordinator;
 
+import io.tributary.common.audit.Audit;
+import io.tributary.common.audit.EventCommand;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -23,9 +25,28 @@ import java.time.Clock;
  * @param admin where the admin API listens, always on loopback
  * @param limits bounds that deployments may change
  * @param spool what happens to updates on disk
+ * @param onEvent runs when a job waits for a person, ends or fails; or null
+ * @param syslog host and port that get the audit's lines too; or null
  */
 public record CoordinatorConfig(
-    Listen listen, String home, TlsFiles tls, Admin admin, Limits limits, Spool spool) {
+    Listen listen,
+    String home,
+    TlsFiles tls,
+    Admin admin,
+    Limits limits,
+    Spool spool,
+    EventCommand onEvent,
+    String syslog) {
+  /** Without a command for events, and without syslog. */
+  public CoordinatorConfig(
+      Listen listen, String home, TlsFiles tls, Admin admin, Limits limits, Spool spool) {
+    this(listen, home, tls, admin, limits, spool, null, null);
+  }
+
+  /** Where this coordinator writes down who did what. */
+  public Audit audit(Clock clock) {
+    return new Audit(Path.of(home), onEvent, syslog, clock);
+  }
 
   /** Checks presence and fills defaults. */
   public CoordinatorConfig {
@@ -132,7 +153,7 @@ public record CoordinatorConfig(
     }
 
     /** Where invitations and revocations are: beside the coordinator's certificate. */
-    Path authority() {
+    public Path authority() {
       return file(certificate, CertificateFiles.COORDINATOR).toAbsolutePath().getParent();
     }
 
@@ -286,7 +307,8 @@ public record CoordinatorConfig(
 
   /** The same, keeping the updates of published rounds. */
   public CoordinatorConfig withKeptSpools() {
-    return new CoordinatorConfig(listen, home, tls, admin, limits, new Spool(true));
+    return new CoordinatorConfig(
+        listen, home, tls, admin, limits, new Spool(true), onEvent, syslog);
   }
 
   /**
@@ -315,7 +337,14 @@ public record CoordinatorConfig(
             resolve("tls.receipts-key", folder, tls.receiptsKey()),
             tls.requirePostQuantum());
     return new CoordinatorConfig(
-        listen, resolve("home", folder, home), resolved, admin, limits, spool);
+        listen,
+        resolve("home", folder, home),
+        resolved,
+        admin,
+        limits,
+        spool,
+        onEvent == null ? null : onEvent.resolvedAgainst(folder),
+        syslog);
   }
 
   private static String resolve(String key, Path folder, String path) {

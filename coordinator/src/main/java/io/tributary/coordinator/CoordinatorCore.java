@@ -1,6 +1,7 @@
 package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.masks.SiteVerifier;
 import io.tributary.common.receipts.ReceiptSigner;
@@ -172,6 +173,11 @@ public final class CoordinatorCore {
     return sites
         .admit(caller)
         .thenApply(in -> sites.new Listener(caller.site(), caller.homeId(), caller.capabilities()));
+  }
+
+  /** Names where the states of jobs are written down and told; before {@link #start}. */
+  void auditBy(Audit audit) {
+    jobs.audit = audit;
   }
 
   /** Where sites are seen, ejected and readmitted. */

@@ -2,6 +2,8 @@ package io.tributary.coordinator;
 
 import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.HostNames;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.audit.AuditedWire;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteCertificates;
@@ -92,12 +94,14 @@ public final class CoordinatorServer implements AutoCloseable {
           TlsContexts.forCoordinator(
               own, TlsProvider.preferred(), config.tls().requirePostQuantum());
       Ed25519ReceiptSigner signer = new Ed25519ReceiptSigner(receipts);
+      Audit audit = part(config.audit(clock));
       CertificateDesk desk =
           part(
               new CertificateDesk(
                   config.tls().authority(),
                   List.of(own.root(), own.chain().get(0), receipts.chain().get(0)),
-                  clock));
+                  clock,
+                  audit));
       Path rootKey = config.tls().authority().resolve(CertificateFiles.ROOT_KEY);
       if (Files.exists(rootKey) && !HostNames.LOCAL.cover(config.listen().host())) {
         LOG.warn(
@@ -130,16 +134,19 @@ public final class CoordinatorServer implements AutoCloseable {
       owner.onFailure(core::fail);
       examine(core);
       ledger.beginWriting(); // from here on the home is changed
-      admin =
+      audit.note(Audit.user(), "started");
+      parts.push(() -> audit.note("coordinator", "stopped"));
+      core.auditBy(audit);
+      AdminServer api =
           part(
-              PageServer.start(
-                  home.path(),
-                  config.admin().port(),
-                  new AdminServer(
-                      core.jobs(),
-                      core.sites(),
-                      name -> new JobSheet(ledger, name, own.root()),
-                      () -> serving && !core.failed().isDone())));
+              new AdminServer(
+                  core.jobs(),
+                  core.sites(),
+                  name -> new JobSheet(ledger, name, own.root()),
+                  () -> serving && !core.failed().isDone(),
+                  new AdminServer.Books(
+                      audit, ledger, home.path(), config.tls().authority(), desk::isRevoked)));
+      admin = part(PageServer.start(home.path(), config.admin().port(), api));
       wire =
           part(
               WireServer.start(
@@ -147,9 +154,13 @@ public final class CoordinatorServer implements AutoCloseable {
                   tls,
                   limits,
                   SOFTWARE,
-                  core::admit,
+                  caller ->
+                      core.admit(caller)
+                          .thenApply(
+                              listener -> new AuditedWire(audit, caller.site(), false, listener)),
                   desk,
                   clock));
+      wire.serve(api::remote);
       desk.watch(wire, core.sites()::revoked);
       home.publishEndpoint(wire.port(), admin.port());
       core.start();

@@ -27,7 +27,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Shows jobs as people and programs see them, from the ledger. Confined to the owner's thread. */
+/**
+ * Shows jobs as people and programs see them, from the ledger. For any thread on which its states
+ * may be asked.
+ */
 final class JobViews {
   /** Most jobs in a list: the newest. */
   static final int MAX_LISTED = 1_000;

@@ -1,17 +1,26 @@
 package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
+import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.Consent;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.common.wire.v1.Verdict;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.JobStatus;
@@ -39,6 +48,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -78,6 +88,9 @@ final class ServedJobs implements Jobs {
   /** How long a job may have the turn, and see every site, without beginning anything. */
   static final long TURN_MILLIS = 2_000;
 
+  /** Longest wait of a job for stewards and quiet hours; then its own deadlines run again. */
+  private static final long MAX_PARKED_MILLIS = RoundRules.MAX_WAIT_MILLIS;
+
   private record Stores(SpoolUploadStore uploads, FileModelStore models) {}
 
   /**
@@ -92,6 +105,10 @@ final class ServedJobs implements Jobs {
     private final JobRunner runner;
     private final SortedSet<SiteName> participants = new TreeSet<>();
     private final Set<SiteName> unable = new HashSet<>(); // the log has said so
+    private final Map<SiteName, Verdict> absent = new HashMap<>(); // kept while a site is away
+    private boolean parked; // too few sites agree: it holds no slot, and its clock stands still
+    private boolean waitedTooLong;
+    private Runnable cancelPatience = () -> {};
 
     private Job(JobRow row, Stores stores, Consumer<RoundRecord> journal) {
       this.row = row;
@@ -240,6 +257,7 @@ final class ServedJobs implements Jobs {
   private CompletableFuture<Void> idle = new CompletableFuture<>();
   final CompletableFuture<Throwable> failed = new CompletableFuture<>();
   private boolean suspending;
+  Audit audit = Audit.NONE;
   private Optional<Throwable> failure = Optional.empty();
 
   /** Nothing happens before {@link #start}. */
@@ -287,7 +305,14 @@ final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<List<JobView>> list() {
-    return ask(views::all);
+    return ask(() -> views.all().stream().map(this::withAbsent).toList());
+  }
+
+  private JobView withAbsent(JobView view) {
+    return find(view.runId())
+        .flatMap(job -> job.runner.absence())
+        .map(why -> Kinds.with(view, "reason", why))
+        .orElse(view);
   }
 
   @Override
@@ -295,7 +320,7 @@ final class ServedJobs implements Jobs {
     return ask(
         () -> {
           JobRow job = views.named(name);
-          return new JobDetails(views.of(job), statusOf(job));
+          return new JobDetails(withAbsent(views.of(job)), statusOf(job));
         });
   }
 
@@ -309,7 +334,7 @@ final class ServedJobs implements Jobs {
     return ask(
         () ->
             all().stream()
-                .findFirst()
+                .min(Comparator.comparing(job -> job.parked))
                 .map(job -> job.runner().status())
                 .orElseGet(() -> statusOf(views.newest())));
   }
@@ -365,6 +390,7 @@ final class ServedJobs implements Jobs {
     }
     ports.crash().reached(CrashMoment.JOB_SUBMITTED);
     LOG.info("job={} submitted as {}", row.name(), row.runId());
+    announce(row);
     startQueued();
     return row(row.runId());
   }
@@ -428,7 +454,10 @@ final class ServedJobs implements Jobs {
   /** Starts what waits while slots are free. */
   private void startQueued() {
     for (JobRow row : ledger.jobs(Set.of(JobState.QUEUED), Integer.MAX_VALUE)) {
-      if (suspending || failure.isPresent() || count() >= options.maxRunningJobs()) {
+      if (suspending
+          || failure.isPresent()
+          || count() - leases.parkedJobs() >= options.maxRunningJobs()
+          || count() >= CoordinatorConfig.Limits.MOST_RUNNING_JOBS) {
         return;
       }
       ledger.setJobState(row.runId(), JobState.RUNNING, "");
@@ -444,6 +473,7 @@ final class ServedJobs implements Jobs {
       fail(e);
       return;
     }
+    announce(row);
     onOwner(
         job.runner().done(),
         (summary, broken) -> rested(job, Optional.ofNullable(summary), broken));
@@ -501,7 +531,10 @@ final class ServedJobs implements Jobs {
         end(job.row());
       } else {
         ledger.setJobState(job.runId(), JobState.PAUSED, summary.orElseThrow().reason());
+        announce(row(job.runId()));
       }
+    } else if (row(job.runId()).state().isEnded()) {
+      announce(row(job.runId()));
     }
     JobRow now = row(job.runId());
     if (now.state() == JobState.RUNNING && !suspending) {
@@ -530,6 +563,7 @@ final class ServedJobs implements Jobs {
   private void end(JobRow row) {
     ledger.setJobState(row.runId(), JobState.STOPPED, STOPPED_BY_OPERATOR);
     ports.crash().reached(CrashMoment.JOB_ENDED);
+    announce(row(row.runId()));
     closed.tellEnded(row(row.runId()));
     clearAway(row);
   }
@@ -549,6 +583,7 @@ final class ServedJobs implements Jobs {
   private CompletableFuture<JobRow> pause(JobRow row) {
     if (row.state() == JobState.QUEUED) {
       ledger.setJobState(row.runId(), JobState.PAUSED, PAUSED_BY_OPERATOR);
+      announce(row(row.runId()));
       answerIdle();
       return CompletableFuture.completedFuture(row(row.runId()));
     } else if (row.state() == JobState.RUNNING) {
@@ -566,6 +601,7 @@ final class ServedJobs implements Jobs {
     }
     if (row.state() == JobState.PAUSED) {
       ledger.setJobState(row.runId(), JobState.QUEUED, "");
+      announce(row(row.runId()));
       startQueued();
     }
     return row(row.runId());
@@ -648,6 +684,11 @@ final class ServedJobs implements Jobs {
                 return;
               }
               failure = Optional.of(cause);
+              audit.event(
+                  "failed",
+                  "",
+                  "The coordinator has stopped: "
+                      + CoordinatorServer.explained(cause).getMessage());
               sites.admitNoMore();
               try {
                 all().forEach(job -> job.runner().abandon("internal error: " + cause));
@@ -851,6 +892,7 @@ final class ServedJobs implements Jobs {
   /** A job is not worked on any more. */
   private void remove(Job job) {
     byId.remove(job.runId());
+    job.cancelPatience.run();
     spools.remove(job.runId());
     leases.leave(job.runId());
     settle();
@@ -909,6 +951,7 @@ final class ServedJobs implements Jobs {
 
   /** Tells every job what has changed for it. Never called from within a job's step. */
   void settle() {
+    byId.values().forEach(this::park);
     List<ClientScheduler.Change> changes = leases.settle();
     while (!changes.isEmpty()) { // ends: only an offer moves the turn, and there are so many sites
       changes.forEach(this::tell);
@@ -916,7 +959,9 @@ final class ServedJobs implements Jobs {
     }
     byId.values()
         .forEach(
-            job -> job.timer.standStill(leases.isHeldUp(job.runId()) && !job.runner.isOpening()));
+            job ->
+                job.timer.standStill(
+                    (job.parked || leases.isHeldUp(job.runId())) && !job.runner.isOpening()));
     watchTurn();
   }
 
@@ -926,6 +971,102 @@ final class ServedJobs implements Jobs {
    */
   void capable(SiteName site, List<String> can) {
     capabilities.put(site, can);
+    all().forEach(job -> announce(job.row, site));
+  }
+
+  // ---- what sites are told of jobs, and what they answer ----
+
+  private void announce(JobRow row) {
+    String state = JobViews.label(row.state());
+    audit.note(
+        "coordinator",
+        "job-" + state,
+        "run",
+        row.runId(),
+        "job",
+        Sha256.hex(row.jobJson().toByteArray()),
+        "reason",
+        row.reason());
+    if (row.state().isEnded()
+        || (row.state() == JobState.PAUSED && !row.reason().equals(PAUSED_BY_OPERATOR))) {
+      audit.event(state, row.name(), "Job " + row.name() + ": " + described(row));
+    }
+    sites.names().forEach(site -> announce(row, site));
+  }
+
+  private void announce(JobRow row, SiteName site) {
+    List<String> can = capabilities.getOrDefault(site, List.of());
+    boolean asks = row.state() == JobState.RUNNING && can.contains(Caller.CONSENT);
+    find(row.runId())
+        .ifPresent(
+            job -> {
+              leases.withhold(row.runId(), site, asks);
+              if (!asks && job.absent.remove(site) != null) {
+                job.runner.absent(site, null);
+              }
+            });
+    if (asks || can.contains(Caller.JOB_NEWS)) {
+      ByteString json = row.jobJson();
+      boolean unusedSent =
+          sites.send(
+              site,
+              Envelope.newBuilder()
+                  .setJobNews(
+                      JobNews.newBuilder()
+                          .setRunId(row.runId())
+                          .setState(JobViews.label(row.state()))
+                          .setJobDigest(Digest.sha256(json.toByteArray()).toProto())
+                          .setJobJson(asks ? json : ByteString.EMPTY))
+                  .build());
+    }
+  }
+
+  /** A site says whether it takes a job's tasks. If not, the job sees it as away. */
+  void answered(SiteName site, Consent answer) {
+    Job job = byId.get(answer.getRunId());
+    if (job == null) {
+      return;
+    }
+    boolean agrees = answer.getVerdict() == Verdict.VERDICT_AGREES;
+    String why = OneLine.of(answer.getReason());
+    Verdict before = agrees ? job.absent.remove(site) : job.absent.put(site, answer.getVerdict());
+    leases.withhold(job.runId(), site, !agrees);
+    if (!agrees) {
+      leases.taskOf(site).ifPresent(task -> leases.release(job.runId(), site, task));
+      LOG.info("job={} site={} {}", job.row.name(), site, why);
+      if (answer.getVerdict() != before
+          && answer.getVerdict() != Verdict.VERDICT_RESTS
+          && audit.isDue(job.runId() + site + answer.getVerdict())) {
+        audit.event(
+            answer.getVerdict() == Verdict.VERDICT_WAITS ? "waits" : "refused",
+            job.row.name(),
+            "Job %s, site %s: %s".formatted(job.row.name(), site, why));
+      }
+    }
+    job.runner.absent(site, agrees ? null : why);
+  }
+
+  private void park(Job job) {
+    job.parked =
+        !job.absent.isEmpty()
+            && !job.waitedTooLong
+            && job.runner.needsMoreThan(leases.willing(job.runId()));
+    if (leases.park(job.runId(), job.parked)) {
+      job.runner.parked(job.parked);
+      job.cancelPatience.run();
+      if (job.parked) {
+        job.cancelPatience =
+            ports
+                .timer()
+                .schedule(
+                    ports.timer().nowMillis() + MAX_PARKED_MILLIS,
+                    () -> {
+                      job.waitedTooLong = true;
+                      settle();
+                    });
+        ports.owner().execute(this::startQueued);
+      }
+    }
   }
 
   private Optional<String> lacking(SiteName site, Job job) {

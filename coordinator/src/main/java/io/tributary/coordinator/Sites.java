@@ -176,6 +176,7 @@ final class Sites {
   private void expel(SiteName site) {
     giveUpTasks(site);
     connected.expel(site);
+    jobs.capable(site, List.of()); // no job waits for its steward any more
     jobs.disconnected(site);
   }
 
@@ -392,6 +393,8 @@ final class Sites {
       } else if (message.hasOpenAnswer()) {
         jobs.find(TaskId.fromProto(message.getOpenAnswer().getKey()).runId())
             .ifPresent(job -> job.runner().memberAnswered(site, message.getOpenAnswer()));
+      } else if (message.hasConsent()) {
+        jobs.answered(site, message.getConsent());
       } else if (message.hasCheckAnswer()) {
         checked(site, message.getCheckAnswer());
       } else if (message.hasModelRequest()) {

@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.PageServer;
@@ -62,7 +63,12 @@ class AdminServerTest {
 
   @BeforeEach
   void start() throws IOException {
-    server = PageServer.start(home, 0, new AdminServer(desk, null, null, null));
+    server =
+        PageServer.start(
+            home,
+            0,
+            new AdminServer(
+                desk, null, null, null, new AdminServer.Books(Audit.NONE, null, home, home, null)));
   }
 
   @AfterEach

@@ -110,6 +110,9 @@ public final class JobLine {
       return where + " " + waits(status.waiting());
     }
     List<String> atWork = atWork(status);
+    if (atWork.isEmpty() && status.reason() != null) {
+      return where + " " + status.reason();
+    }
     if (atWork.isEmpty()) {
       List<String> there =
           status.sites().stream()

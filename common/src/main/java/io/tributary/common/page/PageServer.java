@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import java.io.IOException;
@@ -109,8 +110,14 @@ public final class PageServer implements AutoCloseable {
     /** Whether it can do its work now. */
     boolean isReady();
 
+    /** Where it is written down who looked. */
+    default Audit audit() {
+      return Audit.NONE;
+    }
+
     /** Answers any other request of a caller who may make it. */
-    default Answer answer(String method, String path, InputStream body) throws IOException {
+    default Answer answer(boolean admin, String method, String path, InputStream body)
+        throws IOException {
       return Answer.error(404, "known paths are /, /metrics, /healthz and /readyz");
     }
   }
@@ -410,12 +417,24 @@ public final class PageServer implements AutoCloseable {
     String given =
         header.startsWith("Bearer ") ? header.substring(header.indexOf(' ')).strip() : "";
     Optional<String> role = roleOfToken(given).or(() -> role(key, given));
+    boolean refused =
+        role.isEmpty() || (!exchange.getRequestMethod().equals("GET") && !role.get().equals(ADMIN));
+    String who = role.map(name -> name + " token").orElse("stranger on this machine");
+    if ((refused || path.equals("/v1/events")) && subject.audit().isDue(who + refused)) {
+      subject
+          .audit()
+          .note(
+              who,
+              refused ? "was-refused" : "looked",
+              "request",
+              exchange.getRequestMethod() + " " + path);
+    }
     if (role.isEmpty()) {
       return Answer.error(
           401,
           "the bearer token in the home's admin-token file is needed; to read, that in view-token");
     }
-    if (!exchange.getRequestMethod().equals("GET") && !role.get().equals(ADMIN)) {
+    if (refused) {
       return Answer.error(403, "this pass may only look: a change needs the admin token");
     }
     String query = Objects.toString(exchange.getRequestURI().getQuery(), "");
@@ -427,7 +446,12 @@ public final class PageServer implements AutoCloseable {
         subject.measure(metrics, query.equals("sites=true"));
         yield new Answer(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape(), null);
       }
-      default -> subject.answer(exchange.getRequestMethod(), path, exchange.getRequestBody());
+      default ->
+          subject.answer(
+              role.get().equals(ADMIN),
+              exchange.getRequestMethod(),
+              path,
+              exchange.getRequestBody());
     };
   }
 

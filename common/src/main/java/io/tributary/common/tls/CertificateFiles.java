@@ -41,5 +41,11 @@ public final class CertificateFiles {
   /** Where the authority puts the directories it hands to sites, one a name. */
   public static final String SITES_DIRECTORY = "sites";
 
+  /** The certificate of an operator, a steward or an auditor. */
+  public static final String PERSON = "person.pem";
+
+  /** Its private key. */
+  public static final String PERSON_KEY = "person-key.pem";
+
   private CertificateFiles() {}
 }

@@ -14,6 +14,8 @@ public enum CertificateRole {
   COORDINATOR("coordinator", "1.3.6.1.5.5.7.3.1"),
   /** Dials out as a TLS client; what the coordinator verifies. */
   SITE("site", "1.3.6.1.5.5.7.3.2"),
+  /** Asks the admin API as a TLS client. Its name tells it from a site's. */
+  PERSON("person", "1.3.6.1.5.5.7.3.2"),
   /**
    * Signs receipts and never speaks TLS. A certificate without any extended key usage is good for
    * everything, TLS too, so this one carries an identifier of our own, under the arc that X.667

@@ -78,11 +78,13 @@ public final class Certificates {
         certificate.getBasicConstraints() >= 0
             ? "the federation needs a new root, by `tributary certs init`, and every site joins"
                 + " again"
-            : CertificateRole.SITE.isAllowedBy(certificate)
-                ? "its client renews it while it runs and reaches the coordinator; after the expiry"
-                    + " the site needs a new invitation"
-                : "the operator renews it with `tributary certs issue --coordinator`, and starts"
-                    + " the coordinator again";
+            : PeerIdentity.Person.of(certificate).isPresent()
+                ? "the operator issues another one by `tributary certs issue`"
+                : CertificateRole.SITE.isAllowedBy(certificate)
+                    ? "its client renews it while it runs and reaches the coordinator; after the expiry"
+                        + " the site needs a new invitation"
+                    : "the operator renews it with `tributary certs issue --coordinator`, and starts"
+                        + " the coordinator again";
     return Optional.of(
         "the certificate of %s %s at %s: %s"
             .formatted(

@@ -45,6 +45,7 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
   private State state = State.HANDSHAKING;
   private boolean heardFromPeer;
   private boolean takesGuests;
+  private boolean takesHttp;
 
   private PeerGate(CertificateRole self, CertificateRole expected, String dialed, Clock clock) {
     this.self = self;
@@ -56,6 +57,11 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
   /** Makes the gate of a connection that the coordinator accepted. */
   public static PeerGate atCoordinator(Clock clock) {
     return new PeerGate(CertificateRole.COORDINATOR, CertificateRole.SITE, null, clock);
+  }
+
+  /** Lets this connection speak {@link TlsContexts#HTTP} too. */
+  public void takeHttp() {
+    takesHttp = true;
   }
 
   /** Lets this connection's peer come without a certificate; a bad one is still refused. */
@@ -124,7 +130,8 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
   private void examine(ChannelHandlerContext ctx) {
     SslHandler tls = ctx.pipeline().get(SslHandler.class);
     String protocol = tls.applicationProtocol();
-    if (!TlsContexts.PROTOCOL.equals(protocol)) {
+    if (!TlsContexts.PROTOCOL.equals(protocol)
+        && !(takesHttp && TlsContexts.HTTP.equals(protocol))) {
       refuse(ctx, TlsFailure.otherProtocol(protocol, self, peer(ctx)));
       return;
     }

@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.PeerRefusedException.Reason;
+import java.net.URI;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -11,6 +12,10 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -38,6 +43,54 @@ public sealed interface PeerIdentity {
     }
   }
 
+  /**
+   * A person, named {@code tributary://operator/NAME}, {@code tributary://auditor/NAME} or {@code
+   * tributary://steward/SITE/NAME}.
+   *
+   * @param name from the same stock as those of sites
+   * @param site of a steward; else null
+   */
+  record Person(String role, SiteName name, String site, X509Certificate certificate)
+      implements PeerIdentity {
+    private static final Pattern URI =
+        Pattern.compile("tributary://(?:(operator|auditor)|steward/([a-z0-9._-]+))/(.+)");
+
+    /** Reads the name alone; role, dates and issuer are the caller's. */
+    public static Optional<Person> of(X509Certificate certificate) {
+      return onlyUri(certificate)
+          .map(URI::matcher)
+          .filter(Matcher::matches)
+          .flatMap(
+              parts ->
+                  SiteName.ifValid(parts.group(3))
+                      .map(
+                          name ->
+                              new Person(
+                                  Objects.toString(parts.group(1), "steward"),
+                                  name,
+                                  parts.group(2),
+                                  certificate)));
+    }
+
+    @Override
+    public String toString() {
+      return role + " " + name + (site == null ? "" : " of " + site);
+    }
+  }
+
+  /**
+   * As {@link #of(X509Certificate, CertificateRole)}, at a port where a person may come in a site's
+   * place.
+   */
+  static PeerIdentity calling(X509Certificate certificate, CertificateRole expected)
+      throws PeerRefusedException {
+    return of(
+        certificate,
+        expected == CertificateRole.SITE && Person.of(certificate).isPresent()
+            ? CertificateRole.PERSON
+            : expected);
+  }
+
   /** The coordinator; which host it is has been checked by TLS. */
   record Coordinator(X509Certificate certificate) implements PeerIdentity {}
 
@@ -60,7 +113,7 @@ public sealed interface PeerIdentity {
       throw new PeerRefusedException(Reason.MISSING, "is missing");
     }
     requireInDate(certificate, clock.instant());
-    return of(certificate, expected);
+    return calling(certificate, expected);
   }
 
   /** Checks role and names only; dates and issuer are the caller's. */
@@ -69,6 +122,12 @@ public sealed interface PeerIdentity {
     expected.require(certificate);
     return switch (expected) {
       case SITE -> new Site(siteName(certificate), certificate);
+      case PERSON ->
+          Person.of(certificate)
+              .orElseThrow(
+                  () ->
+                      new PeerRefusedException(
+                          Reason.WRONG_ROLE, "names no operator, steward or auditor"));
       case COORDINATOR -> new Coordinator(certificate);
       case RECEIPTS ->
           throw new PeerRefusedException(
@@ -89,21 +148,29 @@ public sealed interface PeerIdentity {
   }
 
   private static SiteName siteName(X509Certificate certificate) throws PeerRefusedException {
+    return onlyUri(certificate)
+        .flatMap(SiteName::fromUri)
+        .orElseThrow(
+            () ->
+                new PeerRefusedException(
+                    Reason.WRONG_ROLE, "names no site (exactly one URI tributary://site/NAME)"));
+  }
+
+  private static Optional<String> onlyUri(X509Certificate certificate) {
     Collection<List<?>> names;
     try {
       names = certificate.getSubjectAlternativeNames();
     } catch (CertificateParsingException e) {
-      throw new PeerRefusedException(Reason.WRONG_ROLE, "has names that cannot be read", e);
+      return Optional.empty();
     }
     // A second name of any kind would make the identity a matter of who reads it.
     if (names != null && names.size() == 1) {
       List<?> name = names.iterator().next();
       boolean isUri = Integer.valueOf(6).equals(name.get(0)); // RFC 5280: [6] is a URI
-      if (isUri && name.get(1) instanceof String uri && SiteName.fromUri(uri).isPresent()) {
-        return SiteName.fromUri(uri).orElseThrow();
+      if (isUri && name.get(1) instanceof String uri) {
+        return Optional.of(uri);
       }
     }
-    throw new PeerRefusedException(
-        Reason.WRONG_ROLE, "names no site (exactly one URI tributary://site/NAME)");
+    return Optional.empty();
   }
 }

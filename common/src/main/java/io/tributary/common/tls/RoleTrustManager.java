@@ -157,7 +157,7 @@ final class RoleTrustManager extends X509ExtendedTrustManager {
       } catch (CertificateException refusal) {
         throw diagnosed(root.certificate(), chain, refusal);
       }
-      PeerIdentity.of(chain[0], expected);
+      PeerIdentity.calling(chain[0], expected);
       // The JDK overlooks an intermediate's extended key usage, which binds the issuer to sites.
       if (!Arrays.stream(chain).allMatch(expected::isAllowedBy)) {
         throw new PeerRefusedException(

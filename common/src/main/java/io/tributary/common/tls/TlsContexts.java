@@ -33,6 +33,9 @@ public final class TlsContexts {
   /** The application protocol; another major version of the wire gets another number. */
   public static final String PROTOCOL = "tributary/1";
 
+  /** The application protocol of the admin API, on the same port. */
+  public static final String HTTP = "http/1.1";
+
   /** Longest handshake; generous, because many sites may start at once on one machine. */
   public static final long HANDSHAKE_TIMEOUT_MILLIS = 20_000;
 
@@ -78,12 +81,14 @@ public final class TlsContexts {
                 new RoleTrustManager(
                     RoleTrustManager.only(material.root()), CertificateRole.SITE, provider)),
         provider,
-        requirePostQuantum);
+        requirePostQuantum,
+        PROTOCOL,
+        HTTP);
   }
 
   /**
-   * Makes a site's context: it presents the site's certificate and verifies the coordinator's, its
-   * host name included.
+   * Makes a site's context, or a person's: it presents the site's certificate and verifies the
+   * coordinator's, its host name included.
    *
    * @throws IllegalStateException as {@link #forCoordinator}
    */
@@ -98,7 +103,8 @@ public final class TlsContexts {
         client(RoleTrustManager.only(material.root()), provider)
             .keyManager(material.key(), material.chain()),
         provider,
-        requirePostQuantum);
+        requirePostQuantum,
+        material.role() == CertificateRole.PERSON ? HTTP : PROTOCOL);
   }
 
   /**
@@ -108,12 +114,13 @@ public final class TlsContexts {
    */
   public static SslContext forGuest(
       Predicate<String> root, TlsProvider provider, boolean requirePostQuantum) {
-    return build(client(RoleTrustManager.pinned(root), provider), provider, requirePostQuantum);
+    return build(
+        client(RoleTrustManager.pinned(root), provider), provider, requirePostQuantum, PROTOCOL);
   }
 
   /** The same for a caller that has the root. */
   public static SslContext forGuest(X509Certificate root, TlsProvider provider) {
-    return build(client(RoleTrustManager.only(root), provider), provider, false);
+    return build(client(RoleTrustManager.only(root), provider), provider, false, PROTOCOL);
   }
 
   private static SslContextBuilder client(RoleTrustManager.Roots roots, TlsProvider provider) {
@@ -156,7 +163,10 @@ public final class TlsContexts {
   }
 
   private static SslContext build(
-      SslContextBuilder builder, TlsProvider provider, boolean requirePostQuantum) {
+      SslContextBuilder builder,
+      TlsProvider provider,
+      boolean requirePostQuantum,
+      String... protocols) {
     if (provider == TlsProvider.OPENSSL) {
       builder
           .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, MAX_CHAIN_BYTES)
@@ -179,7 +189,7 @@ public final class TlsContexts {
                   Protocol.ALPN,
                   SelectorFailureBehavior.NO_ADVERTISE,
                   SelectedListenerFailureBehavior.ACCEPT,
-                  PROTOCOL))
+                  protocols))
           .build();
     } catch (SSLException e) {
       throw new IllegalStateException(provider + " cannot use the certificates", e);

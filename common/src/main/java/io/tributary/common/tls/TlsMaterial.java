@@ -207,6 +207,8 @@ public record TlsMaterial(
       case SITE ->
           "get a new one: `tributary client join` with a new invitation, or `tributary certs issue"
               + " --site NAME`";
+      case PERSON ->
+          "ask for a new one, by `tributary certs issue --operator NAME`, --steward or --auditor";
       case COORDINATOR, RECEIPTS -> "renew it with `tributary certs issue --coordinator`";
     };
   }
@@ -241,5 +243,15 @@ public record TlsMaterial(
           case "RSA" -> "SHA256withRSA";
           default -> "Ed25519";
         });
+  }
+
+  /** Reads a person's directory. */
+  public static TlsMaterial loadPerson(Path directory, Clock clock) {
+    return load(
+        CertificateRole.PERSON,
+        directory,
+        CertificateFiles.PERSON,
+        CertificateFiles.PERSON_KEY,
+        clock);
   }
 }

@@ -11,7 +11,7 @@ import java.util.Objects;
  * @param site whose certificate it showed
  * @param homeId random bytes of the directory in which it keeps its state; empty when it says none
  * @param address where it calls from
- * @param capabilities those of {@link #CAPABILITIES} that it has said
+ * @param capabilities those of {@link #KNOWN} that it has said
  */
 public record Caller(SiteName site, ByteString homeId, String address, List<String> capabilities) {
   /** The capability without which a site is not asked for a private job. */
@@ -22,6 +22,15 @@ public record Caller(SiteName site, ByteString homeId, String address, List<Stri
 
   /** All that this version knows. */
   public static final List<String> CAPABILITIES = List.of(PRIVATE_RECORDS, MASKED_SUMS);
+
+  /** The site takes a {@code JobNews}. */
+  public static final String JOB_NEWS = "job-news/1";
+
+  /** The site gets no task of a job before its {@code Consent}. */
+  public static final String CONSENT = "consent/1";
+
+  /** All that a coordinator knows. */
+  public static final List<String> KNOWN = List.of(PRIVATE_RECORDS, MASKED_SUMS, JOB_NEWS, CONSENT);
 
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.Consent;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.LogRequest;
@@ -20,6 +21,7 @@ import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.common.wire.v1.UploadCommit;
 import io.tributary.common.wire.v1.UploadOffer;
 import io.tributary.common.wire.v1.UploadStatus;
+import io.tributary.common.wire.v1.Verdict;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -202,5 +204,13 @@ public final class ClientMessages {
 
   private static Envelope answer(TaskAnswer.Builder answer) {
     return Envelope.newBuilder().setTaskAnswer(answer).build();
+  }
+
+  /** Whether a site takes tasks of a run now. */
+  public static Envelope consent(String run, Verdict verdict, String reason) {
+    return Envelope.newBuilder()
+        .setConsent(
+            Consent.newBuilder().setRunId(run).setVerdict(verdict).setReason(OneLine.of(reason)))
+        .build();
   }
 }

@@ -62,9 +62,7 @@ record CoordinatorGreeting(
                 site.name(),
                 hello.getHomeId(),
                 address,
-                Caller.CAPABILITIES.stream()
-                    .filter(hello.getCapabilitiesList()::contains)
-                    .toList()))
+                Caller.KNOWN.stream().filter(hello.getCapabilitiesList()::contains).toList()))
         .thenApply(
             listener ->
                 new Agreement(
@@ -85,6 +83,10 @@ record CoordinatorGreeting(
     if (peer instanceof PeerIdentity.Site site) {
       registrar.check(site); // first: a revoked key must not use up the rate of the site's new one
       share.identified(site.name());
+    } else if (peer instanceof PeerIdentity.Person person) {
+      throw new ProtocolException(
+          RefusalCode.REFUSAL_CODE_IDENTITY,
+          person + " is no site: a person's certificate is for the admin API");
     }
   }
 
@@ -115,5 +117,6 @@ record CoordinatorGreeting(
   @Override
   public void failed(String peer, String reason, RefusalCode refusal) {
     strangers.add(peer, reason);
+    registrar.refused(peer, reason);
   }
 }

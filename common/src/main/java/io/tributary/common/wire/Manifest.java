@@ -183,6 +183,16 @@ public final class Manifest {
    * bytes, little-endian) and the chunk digests in order.
    */
   public Digest digest() {
+    return digest(totalBytes, chunkBytes, digests);
+  }
+
+  /** The same of a manifest that nobody has checked yet. */
+  public static Digest digestOf(ChunkManifest message) {
+    return digest(
+        message.getTotalBytes(), message.getChunkBytes(), message.getChunkDigests().toByteArray());
+  }
+
+  private static Digest digest(long totalBytes, int chunkBytes, byte[] digests) {
     MessageDigest sha256 = Sha256.begin();
     ByteBuffer sizes = ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
     sizes.order(ByteOrder.LITTLE_ENDIAN).putLong(totalBytes).putInt(chunkBytes);

@@ -32,4 +32,7 @@ public interface Registrar {
       Optional<PeerIdentity.Site> site, CertificateRequest request) {
     throw new ProtocolException("this coordinator issues no certificates");
   }
+
+  /** Hears of a connection that never opened. */
+  default void refused(String peer, String reason) {}
 }

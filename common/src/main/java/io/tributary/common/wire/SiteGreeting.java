@@ -27,7 +27,7 @@ record SiteGreeting(
             .setSoftware(software)
             .setSiteName(site.value())
             .setHomeId(homeId)
-            .addAllCapabilities(Caller.CAPABILITIES)
+            .addAllCapabilities(listener.capabilities())
             .build();
     return Optional.of(Envelope.newBuilder().setHello(hello).build());
   }

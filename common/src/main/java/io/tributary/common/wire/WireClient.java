@@ -22,6 +22,7 @@ import io.netty.resolver.NoopAddressResolverGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GenericFutureListener;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.page.PageServer;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.SiteName;
@@ -203,6 +204,23 @@ public final class WireClient implements AutoCloseable {
       answer.completeExceptionally(
           new WireConnectException("the coordinator at " + route.address() + " " + what, code));
     }
+  }
+
+  /** Asks the admin API, with a person's context. */
+  public CompletableFuture<PageServer.Answer> http(
+      Route route, SslContext tls, String method, String path, byte[] body) {
+    CompletableFuture<PageServer.Answer> answer = new CompletableFuture<>();
+    dial(
+        route,
+        tls,
+        WireLimits.DEFAULT,
+        decoder ->
+            new AdminHttp.Asking(
+                new AdminHttp.Request(
+                    null, route.address(), method, path, ByteString.copyFrom(body)),
+                answer),
+        answer);
+    return answer.orTimeout(2 * WireLimits.DEFAULT.handshakeTimeoutMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void dial(

@@ -2,6 +2,7 @@ package io.tributary.common.wire;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.wire.v1.Envelope;
+import java.util.List;
 
 /**
  * What the owner of a connection hears from it: the coordinator's and the client's side of the
@@ -30,4 +31,15 @@ public interface WireListener {
 
   /** The connection is gone; exactly once after {@link #opened}, and the last call. */
   void closed(WireConnection connection, String reason);
+
+  /** What a site says in its hello. */
+  default List<String> capabilities() {
+    return Caller.CAPABILITIES;
+  }
+
+  /**
+   * A message is about to be sent, on the sender's thread. A {@link UserErrorException} ends the
+   * connection instead.
+   */
+  default void sending(Envelope message) {}
 }

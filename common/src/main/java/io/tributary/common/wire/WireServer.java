@@ -20,6 +20,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.page.PageServer;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
@@ -35,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
-/** The coordinator's end of the wire: accepts sites only. */
+/** The coordinator's end of the wire: accepts sites, and persons who ask the admin API. */
 public final class WireServer implements AutoCloseable {
   /** Chunks are hashed and spooled on these threads; more than a few only cost memory. */
   private static final int MAX_IO_THREADS = 4;
@@ -62,6 +63,8 @@ public final class WireServer implements AutoCloseable {
   private final Set<WireSession> sessions = ConcurrentHashMap.newKeySet();
   private final EventLoopGroup group;
   private Channel listening;
+  private volatile Function<AdminHttp.Request, CompletableFuture<PageServer.Answer>>
+      admin; // null without one
 
   private WireServer(
       SslContext tls,
@@ -214,7 +217,12 @@ public final class WireServer implements AutoCloseable {
     Greeting greeting =
         new CoordinatorGreeting(limits, software, peer, admission, registrar, share, strangers);
     WireSession session = new WireSession(limits, greeting, decoder, budget, peer);
-    channel.pipeline().addLast(handshake, gate, decoder, session);
+    channel.pipeline().addLast(handshake, gate);
+    if (admin != null) {
+      gate.takeHttp();
+      channel.pipeline().addLast(new AdminHttp.Serving(admin, share, peer));
+    }
+    channel.pipeline().addLast(decoder, session);
     sessions.add(session); // only now: close() uses what the pipeline has given it
     channel.closeFuture().addListener(closed -> sessions.remove(session));
   }
@@ -238,6 +246,14 @@ public final class WireServer implements AutoCloseable {
       }
     }
     return cut;
+  }
+
+  /**
+   * Serves the admin API too, from now on. It is called on an event loop, and decides who may do
+   * what.
+   */
+  public void serve(Function<AdminHttp.Request, CompletableFuture<PageServer.Answer>> api) {
+    admin = api;
   }
 
   /** Returns the port it listens on. */

@@ -8,6 +8,7 @@ import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.TlsContexts;
@@ -408,6 +409,12 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     if (!isOpen()) {
       return;
     }
+    try {
+      agreement.listener().sending(message);
+    } catch (UserErrorException e) {
+      close(e.getMessage());
+      return;
+    }
     if (outbound.reserve(bytes)) {
       onEventLoop(() -> outbound.writeReserved(message, bytes, isOpen()));
       return;
@@ -537,6 +544,10 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     if (peer instanceof PeerIdentity.Site site) {
       return "site " + site.name() + " at " + address;
     }
-    return (peer == null ? "peer" : "coordinator") + " at " + address;
+    return (peer instanceof PeerIdentity.Coordinator
+            ? "coordinator"
+            : Objects.toString(peer, "peer"))
+        + " at "
+        + address;
   }
 }

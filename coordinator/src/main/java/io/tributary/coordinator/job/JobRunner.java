@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.receipts.StatementException;
@@ -40,13 +41,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -89,6 +94,11 @@ public final class JobRunner {
   private Optional<Phase> open = Optional.empty();
   private Optional<Halt> halt = Optional.empty();
   private Runnable cancelGathering; // while named members are waited for; else null
+
+  private final SortedMap<SiteName, String> absent = new TreeMap<>(); // by their own word, and why
+  private int mostAbsent;
+  private boolean parked;
+  private RoundPlan lastPlan; // null before the first round
 
   // ---- what people are told ----
   private String state = "starting";
@@ -196,6 +206,52 @@ public final class JobRunner {
       cancelGathering = null;
       evaluateInitial(head.orElseThrow());
     }
+  }
+
+  /**
+   * A site has said why it takes no task now; null if it takes them again. The start waits for it
+   * only if the quorum needs it.
+   */
+  public void absent(SiteName site, String why) {
+    absent.compute(site, (any, before) -> why);
+    if (absent.size() > mostAbsent) {
+      mostAbsent = absent.size();
+      if (round == 0
+          && !isHalted()
+          && open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering) {
+        open.get().abandon();
+        open = Optional.empty();
+        evaluateInitial(head.orElseThrow());
+      }
+    }
+  }
+
+  /** Whether no further round can be played with these sites alone. */
+  public boolean needsMoreThan(Set<SiteName> sites) {
+    if (round > 0 && head.orElseThrow().round() >= context.spec().rounds()) {
+      return false;
+    }
+    return sites.size() < context.spec().round().quorum()
+        || (lastPlan != null
+            ? lastPlan.lackingMembers(sites) > 0
+            : context.masks().isPresent() && !sites.containsAll(JobMasks.named(context.spec())));
+  }
+
+  /** Says whether the job's clock stands still for absent sites. */
+  public void parked(boolean waits) {
+    parked = waits;
+  }
+
+  /** Who is absent, and why, for people. */
+  public Optional<String> absence() {
+    return absent.isEmpty() || done.isDone()
+        ? Optional.empty()
+        : Optional.of(
+            OneLine.of(
+                (parked ? "waits for " : "goes on without ")
+                    + absent.entrySet().stream()
+                        .map(site -> site.getKey() + ": " + site.getValue())
+                        .collect(Collectors.joining("; "))));
   }
 
   /** A site connected, whichever job it works for: openings are no tasks. */
@@ -485,7 +541,10 @@ public final class JobRunner {
     }
     history.start();
     evaluate( // the job's sites are still coming, and all are waited for
-        evaluationPlan(rules.cohort(), rules.startWaitMillis(), Optional.empty()),
+        evaluationPlan(
+            Math.max(rules.quorum(), rules.cohort() - mostAbsent),
+            rules.startWaitMillis(),
+            Optional.empty()),
         initial,
         finished -> {
           history.initial(initial.digest(), finished);
@@ -589,13 +648,16 @@ public final class JobRunner {
             rules.quorum(),
             rules.deadlineMillis(),
             rules.rejoinGraceMillis(),
-            Math.min(pace.gatherMillis(), rules.startWaitMillis()),
+            !absent.isEmpty() && connected.size() + absent.size() >= rules.selectedSites()
+                ? 0
+                : Math.min(pace.gatherMillis(), rules.startWaitMillis()),
             rules.startWaitMillis(),
             pace.retryPauseMillis(),
             pace.aggregationLimitMillis(),
             rules.maxAttempts(),
             context.progress().unresponsive(),
             context.masks().map(JobMasks::plan));
+    lastPlan = plan;
     open(new RoundDriver(context, messages, plan, base, recovered, history, this::roundEnded));
   }
 
@@ -801,7 +863,7 @@ public final class JobRunner {
 
   /** The job as it stands now. */
   public JobStatus status() {
-    boolean gathering = cancelGathering != null && !isHalted();
+    boolean gathering = cancelGathering != null && !isHalted() && !parked;
     return new JobStatus(
         context.job().name(),
         state,
@@ -810,6 +872,7 @@ public final class JobRunner {
             : roundDriver()
                 .flatMap(RoundDriver::opening)
                 .map(opening -> opening.obstacles(true))
+                .or(this::absence)
                 .orElse(reason),
         round,
         context.spec().rounds(),
@@ -821,7 +884,7 @@ public final class JobRunner {
                 connected.size() + missingMembers().size(),
                 Math.max(
                     0, startedMillis + context.spec().round().startWaitMillis() - context.now()))
-            : open.flatMap(Phase::waiting).orElse(null),
+            : open.flatMap(Phase::waiting).filter(any -> !parked).orElse(null),
         head.map(ModelReference::digest).orElse(null),
         sites(),
         history.recent(),
@@ -836,6 +899,7 @@ public final class JobRunner {
     SiteTasks tasks = open.map(phase -> phase.state().tasks()).orElse(SiteTasks.EMPTY);
     SortedSet<SiteName> names = new TreeSet<>(connected);
     names.addAll(tasks.keySet());
+    names.addAll(absent.keySet());
     SiteTasks refused =
         roundDriver()
             .map(driver -> driver.state().roster().excluded())
@@ -848,7 +912,8 @@ public final class JobRunner {
                     site,
                     connected.contains(site),
                     Optional.ofNullable(tasks.getOrDefault(site, refused.get(site))),
-                    context.progress().reason(site)))
+                    Optional.ofNullable(absent.get(site))
+                        .or(() -> context.progress().reason(site))))
         .toList();
   }
 

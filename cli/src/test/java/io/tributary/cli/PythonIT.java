@@ -1,0 +1,76 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs the tests of tributary.py, and the notebook, against the distribution. */
+@Timeout(600)
+class PythonIT {
+  private static final Path EXAMPLES = Path.of("../examples/python").toAbsolutePath().normalize();
+
+  @TempDir Path directory;
+
+  private String python(String needs, String... words) throws Exception {
+    ProcessBuilder builder =
+        new ProcessBuilder(
+                Stream.concat(Stream.of(TrainersIT.python(needs), "-m"), Stream.of(words)).toList())
+            .directory(new File("src/test/python"))
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve("said").toFile());
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "PYTHONPATH",
+                EXAMPLES.toString(),
+                "TRIBUTARY",
+                System.getProperty("tributary.dist") + "/bin/tributary"));
+    Process process = builder.start();
+    try {
+      int exitCode = process.waitFor();
+      String said = Files.readString(directory.resolve("said"));
+      assertThat(exitCode).as(() -> said).isZero();
+      return said;
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+  }
+
+  @Test
+  void aClassOfThreeMethodsIsSimulated() throws Exception {
+    python("numpy", "unittest", "test_tributary.Quick");
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"Hard, 'numpy, pip'", "Real, numpy", "Torch, 'torch, sklearn'"})
+  void theOtherClaimsOfThePythonTestsHold(String tests, String needs) throws Exception {
+    python(needs, "unittest", "test_tributary." + tests);
+  }
+
+  @Test
+  @Tag("slow")
+  void theNotebookRunsFromTopToBottom() throws Exception {
+    assertThat(
+            python(
+                "nbconvert, ipykernel, sklearn, matplotlib",
+                "nbconvert",
+                "--execute",
+                "--to=notebook",
+                "--stdout",
+                EXAMPLES.resolve("digits.ipynb").toString()))
+        .contains("image/png", "round 15  updates");
+  }
+}

@@ -1,0 +1,168 @@
+package io.tributary.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.tributary.client.train.TaskControl;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.wire.Digest;
+import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.Envelope;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The policy holds against a coordinator that never asks. */
+@Timeout(60)
+class SitePolicyTest {
+  @TempDir Path directory;
+  private final JobSpec job = TestJobs.job();
+  private final byte[] model = TestJobs.bytes(TestJobs.weights(1));
+  private final FakeTrainer trainer = new FakeTrainer();
+  private SiteConfig config;
+
+  private static SitePolicy policy(String yaml) {
+    return ConfigReader.readYamlText(yaml.getBytes(UTF_8), SitePolicy.class, "the policy");
+  }
+
+  private SiteUnderTest site(String policy) {
+    return new SiteUnderTest(
+        directory,
+        trainer,
+        options -> options,
+        stated -> config = Kinds.with(stated, "policy", policy(policy)));
+  }
+
+  private String refusal(FakeCoordinator.Peer peer, String json) throws Exception {
+    peer.offer(
+        FakeCoordinator.offerOf(FakeCoordinator.train(1, 1), job, model).toBuilder()
+            .setJobJson(ByteString.copyFromUtf8(json))
+            .build());
+    return peer.expectRefused();
+  }
+
+  @Test
+  void onlyTheApprovedBytesAreTrainedOnAndNoJobBringsACommand() throws Exception {
+    try (SiteUnderTest site = site("approval: steward")) {
+      FakeCoordinator.Peer peer = site.coordinator().awaitSite();
+      Approvals approvals = Approvals.of(config);
+      approvals.shown(job, Sha256.hex(job.toJson()));
+      approvals.decide(approvals.find(job.name()), true, null);
+      String json = new String(job.toJson(), UTF_8);
+      for (String other : List.of(json + " ", json.replace("\"rounds\":3", "\"rounds\":2"))) {
+        assertThat(refusal(peer, other)).contains("has not decided");
+      }
+      for (String key : List.of("on-event", "command", "trainers", "policy", "@class")) {
+        assertThat(refusal(peer, "{\"" + key + "\":\"id\"," + json.substring(1)))
+            .contains("unknown key " + key);
+      }
+      assertThat(trainer.trained()).isEmpty();
+      peer.give(FakeCoordinator.train(1, 1), job, model);
+      peer.expect(Envelope.MessageCase.UPLOAD_OFFER);
+    }
+  }
+
+  @Test
+  void oneRoundAskedAgainAndAgainIsCounted() throws Exception {
+    try (SiteUnderTest site = site("max-rounds: 3")) {
+      FakeCoordinator.Peer peer = site.coordinator().awaitSite();
+      for (int attempt = 1; attempt <= 3; attempt++) {
+        peer.give(FakeCoordinator.train(1, attempt), job, model);
+        peer.expect(Envelope.MessageCase.UPLOAD_OFFER);
+      }
+      peer.give(FakeCoordinator.train(1, 4), job, model);
+      assertThat(peer.expectRefused()).contains("4 updates", "max-rounds is 3");
+    }
+  }
+
+  @Test
+  void hoursAddUpOverRestartsAndEndATaskInItsMiddle() throws Exception {
+    AtomicLong minutes = new AtomicLong();
+    InstantSource time = () -> Instant.ofEpochSecond(60 * minutes.get());
+    TaskOrder order =
+        new TaskOrder(
+            FakeCoordinator.train(1, 1),
+            Digest.sha256(job.toJson()),
+            null,
+            new UpdateTerms(job, null, WireLimits.DEFAULT));
+    Callable<String> fortyMinutes =
+        () ->
+            new SiteConsent(
+                    policy("max-hours: 1"), directory, Audit.NONE, time.withZone(ZoneOffset.UTC))
+                .metered(
+                    order,
+                    control -> {
+                      IntStream.range(0, 40)
+                          .forEach(step -> control.progress(minutes.incrementAndGet(), 0));
+                      return "done";
+                    })
+                .run(
+                    new TaskControl() {
+                      @Override
+                      public void progress(long done, long total) {}
+
+                      @Override
+                      public void checkNotCancelled() {}
+                    });
+    assertThat(fortyMinutes.call()).isEqualTo("done");
+    assertThatThrownBy(fortyMinutes::call).hasMessageContaining("max-hours");
+    assertThat(minutes).hasValue(61);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "jobs, [t*y], [t.ny]",
+    "jobs, [JOB], [MODEL]",
+    "models, [MODEL], [gpt-*]",
+    "max-rounds, 3, 2",
+    "max-bytes, 32736, 32735",
+    "least-cohort, 1, 9",
+    "max-epsilon, null, 3"
+  })
+  void eachBoundTakesAndRefuses(String key, String takes, String refuses) {
+    Function<String, Optional<String>> with =
+        value ->
+            policy(
+                    key
+                        + ": "
+                        + value
+                            .replace("JOB", Sha256.hex(job.toJson()))
+                            .replace("MODEL", SitePolicy.modelDigest(job)))
+                .objectionToModel(job);
+    assertThat(with.apply(takes)).isEmpty();
+    assertThat(with.apply(refuses).orElseThrow()).contains("policy." + key);
+  }
+
+  /** The 25th is a Friday. */
+  @ParameterizedTest
+  @CsvSource({
+    "22:00-06:00 UTC, 25T22:00, 25T06:00",
+    "fri 22:00-06:00 UTC, 26T05:59, 25T05:59",
+    "sat-mon 00:00-24:00 UTC, 28T23:59, 29T00:00",
+    "mon-fri 07:00-18:00 Europe/Berlin, 25T06:00, 25T17:00"
+  })
+  void quietHoursBeginAndEndWhereTheySay(String hours, String within, String outside) {
+    SitePolicy policy = policy("quiet-hours: " + hours);
+    assertThat(policy.quietAt(Instant.parse("2026-12-" + within + ":00Z"))).isPresent();
+    assertThat(policy.quietAt(Instant.parse("2026-12-" + outside + ":00Z"))).isEmpty();
+    assertThatThrownBy(() -> policy("quiet-hours: x" + hours)).hasMessageContaining("write it as");
+  }
+}

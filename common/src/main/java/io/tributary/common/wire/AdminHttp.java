@@ -1,0 +1,193 @@
+package io.tributary.common.wire;
+
+import com.google.protobuf.ByteString;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.ssl.SslHandler;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.page.PageServer.Answer;
+import io.tributary.common.tls.PeerGate;
+import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.tls.TlsContexts;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * The admin API on the sites' port, both ends: one request of HTTP for each connection, within the
+ * time of a handshake.
+ */
+public final class AdminHttp {
+  private static final int MAX_ANSWER_BYTES = 32 << 20;
+
+  private AdminHttp() {}
+
+  /**
+   * One request.
+   *
+   * @param peer as TLS has proved it; null without a certificate
+   */
+  public record Request(
+      PeerIdentity peer, String address, String method, String path, ByteString body) {}
+
+  /**
+   * Stands behind the gate. It leaves a connection of sites, and takes one of HTTP away from the
+   * session, whose timer still ends it.
+   */
+  static final class Serving extends SimpleChannelInboundHandler<FullHttpRequest> {
+    private final Function<Request, CompletableFuture<Answer>> api;
+    private final ConnectionQuota.Share share;
+    private final String address;
+    private PeerIdentity peer;
+    private boolean asked;
+
+    Serving(
+        Function<Request, CompletableFuture<Answer>> api,
+        ConnectionQuota.Share share,
+        String address) {
+      this.api = api;
+      this.share = share;
+      this.address = address;
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+      if (!(event instanceof PeerGate.Opened || event instanceof PeerGate.Guest)) {
+        context.fireUserEventTriggered(event);
+      } else if (TlsContexts.HTTP.equals(
+          context.pipeline().get(SslHandler.class).applicationProtocol())) {
+        peer = event instanceof PeerGate.Opened opened ? opened.peer() : null;
+        int mostBytes =
+            peer instanceof PeerIdentity.Person
+                ? ConfigReader.MAX_CONFIG_BYTES + 1
+                : WireLimits.DEFAULT.maxHelloFrameBytes();
+        context
+            .pipeline()
+            .addBefore(context.name(), null, new HttpServerCodec())
+            .addBefore(context.name(), null, new HttpObjectAggregator(mostBytes, true));
+      } else {
+        context.pipeline().remove(this);
+        context.fireUserEventTriggered(event);
+      }
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request) {
+      if (asked) {
+        return;
+      }
+      asked = true;
+      context.channel().config().setAutoRead(false);
+      var unused =
+          (request.decoderResult().isSuccess()
+                  ? api.apply(
+                      new Request(
+                          peer,
+                          address,
+                          request.method().name(),
+                          request.uri(),
+                          ByteString.copyFrom(ByteBufUtil.getBytes(request.content()))))
+                  : CompletableFuture.completedFuture(
+                      Answer.error(400, "this is no request of HTTP/1.1")))
+              .thenAccept(
+                  answer -> {
+                    if (answer.code() != 401 && answer.code() != 403) {
+                      share.opened();
+                    }
+                    FullHttpResponse response =
+                        new DefaultFullHttpResponse(
+                            HttpVersion.HTTP_1_1,
+                            HttpResponseStatus.valueOf(answer.code()),
+                            Unpooled.wrappedBuffer(answer.body().getBytes(StandardCharsets.UTF_8)));
+                    response
+                        .headers()
+                        .set("Content-Type", answer.type())
+                        .set("Content-Length", response.content().readableBytes())
+                        .set("Connection", "close");
+                    Optional.ofNullable(answer.allow())
+                        .ifPresent(methods -> response.headers().set("Allow", methods));
+                    context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
+                  });
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      if (!asked) {
+        context.fireChannelInactive(); // the session counts it among those that never opened
+      }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      context.fireExceptionCaught(new IOException(cause));
+    }
+  }
+
+  /** Sends its request when the coordinator has proved who it is. */
+  static final class Asking extends SimpleChannelInboundHandler<FullHttpResponse> {
+    private final Request request;
+    private final CompletableFuture<Answer> answer;
+
+    Asking(Request request, CompletableFuture<Answer> answer) {
+      this.request = request;
+      this.answer = answer;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+      context.pipeline().get(PeerGate.class).takeHttp();
+      context
+          .pipeline()
+          .addBefore(context.name(), null, new HttpObjectAggregator(MAX_ANSWER_BYTES))
+          .replace(FrameDecoder.class, null, new HttpClientCodec());
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+      if (event instanceof PeerGate.Opened) {
+        FullHttpRequest http =
+            new DefaultFullHttpRequest(
+                HttpVersion.HTTP_1_1,
+                HttpMethod.valueOf(request.method()),
+                request.path(),
+                Unpooled.wrappedBuffer(request.body().toByteArray()));
+        http.headers().set("Host", request.address()).set("Content-Length", request.body().size());
+        var unused = context.writeAndFlush(http);
+      } else if (event instanceof PeerGate.Refused refused) {
+        context
+            .executor()
+            .execute(() -> answer.completeExceptionally(new IOException(refused.reason())));
+      }
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, FullHttpResponse response) {
+      answer.complete(
+          new Answer(
+              response.status().code(),
+              response.headers().get("Content-Type"),
+              response.content().toString(StandardCharsets.UTF_8),
+              null));
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      answer.completeExceptionally(cause);
+    }
+  }
+}
