@@ -155,7 +155,7 @@ class _Model:
         if not self.shapes:
             raise Error(
                 f"model() returned a {type(model).__name__} without parameters that can be averaged: return a torch"
-                " Module, a dict of arrays, or a scikit-learn estimator that has coef_ or coefs_"
+                " Module, a dict of arrays, or a scikit-learn estimator that has coef_ or coefs_ (with (x, y) as data)"
             )
 
     def _shape_estimator(self, model, shares):
@@ -368,7 +368,7 @@ class _Pipes:
         _seed(order["round"])
         with self.model.torch.no_grad() if self.model.torch else contextlib.nullcontext():
             means = _numbers("evaluate", self.model.trainer.evaluate(model, self.held_out))
-        loss, count = means.pop("loss"), _count(self.held_out)
+        loss, count = means["loss"], _count(self.held_out)
         if loss < 0:
             raise Error(f"evaluate returned the loss {loss}, but a loss is 0 or more: add a constant")
         self.heard(self.site, self.round, means)
@@ -480,7 +480,8 @@ def _row(record, own):
             means.setdefault("training_loss", []).append((site["metrics"]["training-loss"], site["weight"]))
     for name, pairs in means.items():
         pairs = [pair for pair in pairs if not math.isnan(pair[0])] or pairs
-        row.setdefault(name, sum(value * count for value, count in pairs) / sum(count for _, count in pairs))
+        if name not in ("round", "updates", "dropped"):  # a simulation's loss is the trainer's: no liar needs bounds
+            row[name] = sum(value * count for value, count in pairs) / sum(count for _, count in pairs)
     return row
 
 
@@ -688,6 +689,9 @@ def _fingerprint(thing, digest, modules, seen):
             codes += filter(inspect.iscode, code.co_consts)
         steps = [step for code in codes for step in dis.get_instructions(code) if step.opname == "LOAD_GLOBAL"]
         parts = [thing.__globals__.get(step.argval) for step in steps]
+        names = [name for code in codes for name in code.co_names]
+        settings = [vars(part).get(name) for part in parts if inspect.ismodule(part) for name in names]  # config.RATE
+        parts += [value for value in settings if isinstance(value, (int, float, str))]
         parts += [codes[0], thing.__defaults__, thing.__kwdefaults__, inspect.getclosurevars(thing).nonlocals]
     elif inspect.isclass(thing) and thing.__module__ in modules:
         parts = [*thing.__bases__, *(v for k, v in vars(thing).items() if callable(v) or not k.startswith("__"))]
@@ -700,8 +704,33 @@ def _fingerprint(thing, digest, modules, seen):
         parts = array.shape, array.tolist() if array.dtype.hasobject else hashlib.sha256(array.view("u1")).digest()
     elif type(thing).__module__ in modules or any(hasattr(thing, name) for name in ("__getitem__", "forward", "fit")):
         parts = type(thing), getattr(thing, "__dict__", None)
+    elif isinstance(thing, functools.partial):
+        parts = thing.func, thing.args, thing.keywords
+    elif type(thing).__name__.endswith("Namespace") or hasattr(thing, "__dataclass_fields__"):
+        parts = type(thing), getattr(thing, "__dict__", None)
     for part in parts:
         _fingerprint(part, digest, modules, seen)
+
+
+@contextlib.contextmanager
+def _scratch(parent):
+    """A temporary directory, locked while it is used. Those that killed runs have left are deleted."""
+    import fcntl
+
+    def lock(path, undo):
+        undo.callback(os.close, descriptor := os.open(path, os.O_RDONLY | os.O_DIRECTORY))
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+    prefix = f"tributary-{hashlib.sha256(socket.gethostname().encode()).hexdigest()[:6]}-"  # a lock is one machine's
+    for old in Path(parent).glob(prefix + "*"):
+        with contextlib.suppress(OSError), contextlib.ExitStack() as undo:
+            if old.stat().st_uid == os.getuid() and any(old.iterdir()):  # an empty one may not be locked yet
+                lock(old, undo)
+                shutil.rmtree(old)
+    with contextlib.ExitStack() as undo, tempfile.TemporaryDirectory(None, prefix, parent) as path:
+        with contextlib.suppress(OSError):  # where nobody can lock, nobody deletes
+            lock(path, undo)
+        yield path
 
 
 class _Simulation:
@@ -710,6 +739,7 @@ class _Simulation:
     def __init__(self, scratch, out, quiet):
         self.scratch, self.out, self.quiet = scratch, Path(out or scratch / "out").absolute(), quiet
         self.model, self.java, self.forks = None, None, []
+        self.resumed = (self.out / "rounds.jsonl").exists()
         self.done = memoryview(mmap.mmap(-1, 8 * _MOST_WORKERS)).cast("q")  # tasks of each worker
         self.records, self.own, self.read = [], {}, {}
 
@@ -917,7 +947,11 @@ class _Simulation:
         ]
         refusals = "".join("\n  round %d, %s: %s" % reason for reason in list(dict.fromkeys(reasons))[-3:])
         if summary["outcome"] != "completed":
-            raise Error(f"the job {summary['outcome']}: {summary.get('reason')}{refusals}")
+            raise Error(f"the job failed: {'sites refused' + refusals if refusals else summary.get('reason')}")
+        if summary["rounds"] and summary["modelDigest"] == self.records[0]["modelDigest"]:
+            warnings.warn("training has not changed the model: does train() change the one that it is given?", stacklevel=4)
+        if self.resumed:
+            print(f"Rounds that {self.out} held already were not trained again.", file=sys.stderr)
         for warning in re.findall(r"(?m)^(?:warning: |\S+ WARN +Simulation )(.*)", errors):
             warnings.warn(warning, stacklevel=4)
         if refusals:
@@ -955,7 +989,7 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
         raise Error(f"sites is {sites!r:.80}: give their number, or a list or dict with each site's data") from None
     if options.get("sites", 1) < 1:
         raise Error(f"there are {options['sites']} sites, but a federation needs at least 1")
-    with tempfile.TemporaryDirectory(prefix="tributary-") as scratch, contextlib.ExitStack() as undo:
+    with _scratch(tempfile.gettempdir()) as scratch, contextlib.ExitStack() as undo:
         simulation, block = _Simulation(Path(scratch), out, quiet), None
         if trainer is None:
             if not isinstance(data, (str, os.PathLike, type(None))) or isinstance(sites, (dict, list)):
@@ -987,7 +1021,7 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
                     shutil.disk_usage("/dev/shm").free > 16 * _MOST_SHARED_BYTES
                 ):  # nothing is kept, so no disk is waited for
                     simulation.out = Path(
-                        undo.enter_context(tempfile.TemporaryDirectory(None, "tributary-", "/dev/shm"))
+                        undo.enter_context(_scratch("/dev/shm"))
                     )
             options["initial_weights"] = Path(scratch, "first")
             first = model.save(options["initial_weights"], digest.hexdigest())

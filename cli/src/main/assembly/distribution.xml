@@ -56,6 +56,9 @@
         <include>hearts/*</include>
         <include>patients/*</include>
         <include>messages/*</include>
+        <include>database/*</include>
+        <include>pictures/*</include>
+        <include>pictures/**/*.png</include>
       </includes>
     </fileSet>
     <fileSet>

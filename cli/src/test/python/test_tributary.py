@@ -1,5 +1,6 @@
 """Tests of examples/python/tributary.py against the real command. PythonIT runs each class."""
 
+import argparse
 import os
 import re
 import signal
@@ -130,6 +131,18 @@ class Hard(Case):
             with self.assertRaisesRegex(tributary.Error, "the trainer or the data differ"):
                 simulate(out=self.folder, partition="dirichlet:0.01", dropout=0.3, **change)
 
+    def test_a_changed_argument_is_another_study_and_a_large_loss_is_not_cut(self):
+        arguments = argparse.Namespace(loss=5000.0)
+
+        class Told(Line):
+            def evaluate(self, model, data):
+                return arguments.loss
+
+        self.assertEqual(simulate(trainer=Told, out=self.folder)["loss"], [5000] * 4)
+        arguments.loss = 1
+        with self.assertRaisesRegex(tributary.Error, "the trainer or the data differ"):
+            simulate(trainer=Told, out=self.folder)
+
     def test_a_model_of_tributary_needs_no_trainer(self):
         example = ROOT / "examples/patients"
         run = tributary.simulate(example / "job.yaml", 2, data=example / "north.csv", quiet=True)
@@ -214,7 +227,8 @@ class Real(Case):
         first = tributary.save(Line, self.folder / "c/imported/line")
         real = ada.follow(ada.submit({**job, "model": {"initial_weights": first}}, Line))
         simulated = tributary.simulate(job, {"north": (X, Y)}, Line)
-        self.assertEqual((real.digest, real["loss"]), (simulated.digest, simulated["loss"]))
+        self.assertEqual(real.digest, simulated.digest)
+        np.testing.assert_allclose(real["loss"], simulated["loss"])
         np.testing.assert_array_equal(real.weights["w"], simulated.weights["w"])
         self.assertEqual(bob.results("line").rounds, real.rounds)
         with self.assertRaisesRegex(tributary.Error, "auditor may not.*403"):

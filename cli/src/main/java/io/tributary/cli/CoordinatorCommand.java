@@ -116,6 +116,15 @@ final class CoordinatorCommand extends Noun {
           output,
           summary.get(),
           text -> {
+            if (spelled.orElseThrow().asksStatistics() && summary.get().isCompleted()) {
+              text.printf(
+                  "%s%nWhat next:%n  %s job new --from-statistics %s --config %s --label COLUMN%n",
+                  summary.get().remark(),
+                  NextSteps.command(),
+                  summary.get().job(),
+                  NextSteps.word(config.toString()));
+              return;
+            }
             print(text, summary.get());
             NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
           });

@@ -16,38 +16,49 @@ abstract class CoordinatorQuestion extends Verb {
   @Option(names = "--config", description = "On the coordinator's machine: its YAML file.")
   Path config;
 
-  @Option(
-      names = "--coordinator",
-      paramLabel = "HOST[:PORT]",
-      description = "From anywhere: the address that sites dial.")
-  private String address;
-
-  @Option(
-      names = "--identity",
-      paramLabel = "DIR",
-      defaultValue = "${env:TRIBUTARY_IDENTITY:-${sys:user.home}/.tributary}",
-      description =
-          "With --coordinator: your certificate's directory. Default: TRIBUTARY_IDENTITY, or ~/.tributary.")
-  private Path identity;
+  @Mixin private Remote remote;
 
   final Path home() {
     return Path.of(CoordinatorConfig.read(config).home());
   }
 
   final boolean isRemote() {
-    Usage.require(
-        (config == null) != (address == null), "state either --config FILE or --coordinator HOST");
-    return address != null;
+    return remote.isAsked(config);
   }
 
   final AdminClient coordinator() {
-    if (!isRemote()) {
-      return new AdminClient(home());
+    return isRemote() ? remote.client() : new AdminClient(home());
+  }
+
+  /** A coordinator on another machine. */
+  static final class Remote {
+    @Option(
+        names = "--coordinator",
+        paramLabel = "HOST[:PORT]",
+        description = "From anywhere: the address that sites dial.")
+    private String address;
+
+    @Option(
+        names = "--identity",
+        paramLabel = "DIR",
+        defaultValue = "${env:TRIBUTARY_IDENTITY:-${env:HOME:-${sys:user.home}}/.tributary}",
+        description =
+            "With --coordinator: your certificate's directory. Default: TRIBUTARY_IDENTITY, or ~/.tributary.")
+    private Path identity;
+
+    boolean isAsked(Path config) {
+      Usage.require(
+          (config == null) != (address == null),
+          "state either --config FILE or --coordinator HOST");
+      return address != null;
     }
-    Usage.require(
-        Files.exists(identity.resolve(CertificateFiles.PERSON)),
-        "%s has no %s: name the directory of `tributary certs issue --operator NAME` by --identity"
-            .formatted(identity, CertificateFiles.PERSON));
-    return new AdminClient(Route.to(address).through(null, System.getenv()), identity);
+
+    AdminClient client() {
+      Usage.require(
+          Files.exists(identity.resolve(CertificateFiles.PERSON)),
+          "%s has no %s: name the directory of `tributary certs issue --operator NAME` by --identity"
+              .formatted(identity, CertificateFiles.PERSON));
+      return new AdminClient(Route.to(address).through(null, System.getenv()), identity);
+    }
   }
 }

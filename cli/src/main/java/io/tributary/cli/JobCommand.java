@@ -13,6 +13,7 @@ import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -74,15 +75,23 @@ final class JobCommand extends Noun {
   /** {@code job new}. */
   @Command(
       name = "new",
-      description = "Write a job from one table, to be read and changed before it goes anywhere.",
+      description =
+          "Write a job from one table or from statistics, to be read and changed before it goes anywhere.",
       footer = {
         "",
         "Example:",
         "  tributary job new --from patients.csv --label disease --out job.yaml"
       })
   static final class New extends Verb {
-    @Option(names = "--from", required = true, description = "A CSV or JSON Lines file.")
+    @Option(names = "--from", description = "A CSV or JSON Lines file.")
     private Path from;
+
+    @Option(
+        names = "--from-statistics",
+        paramLabel = "JOB",
+        description =
+            "Or a completed job with objective: statistics. Then --config is the coordinator's file.")
+    private String statistics;
 
     @Option(names = "--label", required = true, description = "The column to predict.")
     private String label;
@@ -90,8 +99,10 @@ final class JobCommand extends Noun {
     @Option(names = "--name", description = "Of the job. Default: after the label.")
     private String name;
 
-    @Option(names = "--sites", description = "How many take part. Default: ${DEFAULT-VALUE}.")
-    private int sites = 2;
+    @Option(
+        names = "--sites",
+        description = "How many take part. Default: 2, or those that gave the statistics.")
+    private Integer sites;
 
     @Option(
         names = "--out",
@@ -99,10 +110,42 @@ final class JobCommand extends Noun {
     private Path out;
 
     @Mixin private TableOptions tables;
+    @Mixin private CoordinatorQuestion.Remote remote;
 
     @Override
     public Integer call() throws IOException {
-      String job = JobDraft.of(tables.read(from), label, name, sites);
+      Usage.require(
+          (from == null) != (statistics == null),
+          "state either --from FILE or --from-statistics JOB");
+      String job;
+      if (from != null) {
+        job = JobDraft.of(tables.read(from), label, name, sites == null ? 2 : sites);
+      } else {
+        JobReader jobs =
+            remote.isAsked(tables.config)
+                ? remote.client()
+                : JobReader.of(Path.of(CoordinatorConfig.read(tables.config).home()));
+        RoundRecord.HeldOut found =
+            jobs.job(statistics).status().history().stream()
+                .map(RoundRecord::heldOut)
+                .filter(each -> each != null && each.statistics() != null)
+                .findFirst()
+                .orElseThrow(
+                    () ->
+                        UserErrorException.usage(
+                            "job "
+                                + statistics
+                                + " has no statistics: name a completed one with objective: statistics"));
+        job =
+            JobDraft.of(
+                jobs.spec(statistics).data().columns(),
+                found.statistics(),
+                label,
+                name,
+                sites == null
+                    ? (int) found.sites().stream().filter(site -> site.loss() != null).count()
+                    : sites);
+      }
       LiveLine.finish();
       NewOutput.text(out, out(), text -> text.write(job));
       if (out != null) {
@@ -111,7 +154,7 @@ final class JobCommand extends Noun {
                 "Wrote "
                     + out
                     + ". Read it before you give it to anybody: its ranges and values come from"
-                    + " your table.");
+                    + (from == null ? " the sites' tables." : " your table."));
       }
       return 0;
     }

@@ -11,6 +11,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /** Jobs as {@code tributary job} prints them for people. */
 final class JobTexts {
@@ -82,6 +83,12 @@ final class JobTexts {
           site.state(),
           detail(site));
     }
+    RoundRecord.HeldOut first =
+        status.history().isEmpty() ? null : status.history().get(0).heldOut();
+    if (first != null && first.statistics() != null) {
+      out.print("\n" + first.statisticsText());
+      return;
+    }
     out.printf("%nheld-out: loss, lower is better%n");
     out.printf(
         Locale.ROOT,
@@ -103,6 +110,16 @@ final class JobTexts {
           record.modelDigest() == null ? "-" : record.modelDigest());
       if (loss == null && record.heldOut() != null) {
         out.printf("      %s%n", record.heldOut().whyNoLoss());
+        if (status.rounds() == 0) {
+          record
+              .heldOut()
+              .sites()
+              .forEach(
+                  site ->
+                      out.printf(
+                          "      %s: %s%n",
+                          site.site(), Objects.toString(site.reason(), site.state())));
+        }
       }
     }
     status.history().stream().reduce((earlier, later) -> later).stream()

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
     description =
         "Write a model for other programs: a Hugging Face directory (safetensors) in the names of"
             + " BERT, GPT-2 or Llama, a GGUF file for llama.cpp and what is built on it (Llama's"
-            + " kind, tokens are bytes), or DL4J's zip (LSTM). A part of the model that a format"
+            + " kind, tokens are bytes), DL4J's zip (LSTM), or ONNX (tables, pictures). A part of the model that a format"
             + " cannot say is refused by name; adapters are merged. See docs/export.md.",
     footer = {
       "",
@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 final class ModelExportCommand extends ModelCommand.Question {
   private static final double NANOS = 1e9;
 
-  @Option(names = "--format", required = true, description = "safetensors, gguf or dl4j.")
+  @Option(names = "--format", required = true, description = "safetensors, gguf, dl4j or onnx.")
   private ModelExport.Format format;
 
   @Option(

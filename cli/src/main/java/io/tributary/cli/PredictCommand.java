@@ -2,11 +2,15 @@ package io.tributary.cli;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Pictures;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Objective;
@@ -28,6 +32,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -42,7 +48,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "predict",
     description = {
-      "Answer new rows or texts with a model: the model directory is all that it needs.",
+      "Answer new rows, pictures or texts with a model: the model directory is all that it needs.",
       "The answers are a CSV file: each row as it came, then prediction, probabilities and a note."
     },
     footer = {
@@ -65,7 +71,8 @@ final class PredictCommand extends Verb {
   @Option(
       names = "--data",
       required = true,
-      description = "A CSV or JSON Lines file; it needs no label.")
+      description =
+          "A CSV or JSON Lines file, a query (with --config), a picture or a folder of them. It needs no label.")
   private Path data;
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -131,7 +138,11 @@ final class PredictCommand extends Verb {
             || (threshold > 0 && threshold < 1 && classes != null && classes.size() == 2),
         "--threshold is " + threshold + " but must be between 0 and 1, for a model of two classes");
     float[] weights = directory.weights(description);
-    if (table != null) {
+    if (table != null && table.image() != null) {
+      Usage.require(
+          !explain, "--explain is for tables, but the model reads pictures: leave it out");
+      answerPictures(table, weights);
+    } else if (table != null) {
       answerRows(table, weights, tables.read(data));
     } else {
       answerTexts(description.textConfig(), weights, tables.read(data));
@@ -147,6 +158,34 @@ final class PredictCommand extends Verb {
               unanswered == 0 ? "" : "; the column note says why not all");
     }
     return 0;
+  }
+
+  private void answerPictures(TableConfig config, float[] weights) throws IOException {
+    float[] row = new float[config.inputs()];
+    DataSource source = tables.source(data);
+    int files = DataFiles.at(data).size();
+    Usage.require(files > 0, data + " holds no pictures: name one, or a folder of them");
+    try (TableEngine engine = new TableEngine(config, weights)) {
+      write(
+          List.of("file", "picture"),
+          false,
+          print ->
+              Pictures.read(
+                  source,
+                  DataLimits.standard(),
+                  (file, place, label, picture) -> {
+                    Optional<String> misfit = picture.misfit(config.image());
+                    if (misfit.isEmpty()) {
+                      picture.read(config.image().channels(), row);
+                    }
+                    print.accept(
+                        new String[] {file.toString(), Integer.toString(place)},
+                        misfit
+                            .map(why -> new Answer(null, "", why + "; --config names that file"))
+                            .orElseGet(() -> new Answer(engine.predict(row), "", "")));
+                    shown.at("answers picture", rows, Math.max(rows, files));
+                  }));
+    }
   }
 
   private void answerRows(TableConfig config, float[] weights, Table table) throws IOException {
@@ -225,9 +264,33 @@ final class PredictCommand extends Verb {
 
   /** Reads the file once more: a table keeps neither long texts nor the names of its rows. */
   private void write(Table table, Function<String[], Answer> answers) throws IOException {
+    Consumer<Boolean> unchanged =
+        same ->
+            Usage.require(
+                same, data + " has changed while it was read: try again; a query needs ORDER BY");
+    write(
+        table.names(),
+        Boolean.TRUE.equals(table.source().decimalComma()),
+        print -> {
+          Rows.ofTable(
+              table.source(),
+              DataLimits.standard(),
+              names ->
+                  (file, line, cells) -> {
+                    unchanged.accept(table.holds(rows, cells));
+                    print.accept(cells, answers.apply(cells));
+                    shown.at("answers row", rows, table.rows());
+                  });
+          unchanged.accept(rows == table.rows());
+        });
+  }
+
+  private void write(
+      List<String> names, boolean comma, Consumer<BiConsumer<String[], Answer>> lines)
+      throws IOException {
     LiveLine.show(shown);
-    point = Boolean.TRUE.equals(table.source().decimalComma()) ? ',' : '.';
-    List<String> heads = new ArrayList<>(table.names());
+    point = comma ? ',' : '.';
+    List<String> heads = new ArrayList<>(names);
     heads.add("prediction");
     Stream.ofNullable(classes)
         .flatMap(List::stream)
@@ -246,22 +309,19 @@ final class PredictCommand extends Verb {
                   .setRecordSeparator('\n')
                   .setDelimiter(point == ',' ? ';' : ',')
                   .get();
-          Consumer<Boolean> unchanged =
-              same -> Usage.require(same, data + " has changed while it was read: try again");
           csv.printRecord(writer, printable(heads.stream()));
-          Rows.ofTable(
-              table.source(),
-              DataLimits.standard(),
-              names ->
-                  (file, line, cells) -> {
-                    unchanged.accept(table.holds(rows, cells));
-                    csv.printRecord(
-                        writer,
-                        printable(
-                            Stream.concat(Stream.of(cells), said(answers.apply(cells)).stream())));
-                    shown.at("answers row", ++rows, table.rows());
-                  });
-          unchanged.accept(rows == table.rows());
+          lines.accept(
+              (cells, answer) -> {
+                try {
+                  csv.printRecord(
+                      writer, printable(Stream.concat(Stream.of(cells), said(answer).stream())));
+                  rows++;
+                } catch (IOException e) {
+                  throw UserErrorException.failed(
+                      "the answers cannot be written (" + e + "): make room, or name another --out",
+                      e);
+                }
+              });
         });
   }
 

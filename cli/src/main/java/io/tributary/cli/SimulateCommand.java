@@ -113,7 +113,8 @@ final class SimulateCommand extends Verb {
 
   @Option(
       names = "--test",
-      description = "A table that no site has: the finished model is evaluated on all of it.")
+      description =
+          "A table or pictures that no site has: the finished model is evaluated on all of it.")
   private Path test;
 
   @Option(names = "--network", description = "For model.external: the file that describes it.")
@@ -180,7 +181,7 @@ final class SimulateCommand extends Verb {
   @Option(
       names = "--data",
       description =
-          "A table, a text file, or a directory whose files are the classes, or with by-file the"
+          "A table, pictures, a text file, or a directory whose files are the classes, or with by-file the"
               + " sites. Default: three plays by speaking role.")
   private Path data;
 
@@ -325,7 +326,7 @@ final class SimulateCommand extends Verb {
         "a job with model.external needs --network FILE or a trainer's command after --, and no other job takes them");
     Usage.require(
         test == null || model instanceof TableConfig,
-        "--test is for jobs with data.features: leave it out");
+        "--test is for jobs with data.features or data.image: leave it out");
     if (model instanceof TextModelConfig) {
       Usage.require(
           siteColumn == null, "--site-column is for tables, but the job reads texts: leave it out");
@@ -354,8 +355,7 @@ final class SimulateCommand extends Verb {
   private ScaledRows testRows(TableConfig model) {
     Table table = tables.read(test);
     TableReading reading =
-        new TableReading(table, IntStream.range(0, table.rows()), model.features(), model.label())
-            .understood();
+        new TableReading(table, IntStream.range(0, table.rows()), model).understood();
     reading
         .problems()
         .forEach(warning -> err().println("warning: " + OneLine.of(warning.toString())));
@@ -366,6 +366,9 @@ final class SimulateCommand extends Verb {
 
   private int simulate(Path directory) throws IOException {
     JobSpec stated = JobSpec.read(job);
+    Usage.require(
+        !stated.asksStatistics(),
+        "statistics are asked of real sites: `tributary client explain` shows one site's answer");
     Usage.require(
         (stated.model().initialWeights() == null) == (initialWeights == null),
         "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
@@ -407,9 +410,11 @@ final class SimulateCommand extends Verb {
       json.put("partition", "column:" + siteColumn);
     }
     if (tested != null && result.isCompleted()) {
-      Evaluation evaluation =
-          new TableEngine(model.description().table(), model.weights(model.description()))
-              .evaluate(tested, done -> {});
+      Evaluation evaluation;
+      try (TableEngine engine =
+          new TableEngine(model.description().table(), model.weights(model.description()))) {
+        evaluation = engine.evaluate(tested, done -> {});
+      }
       Scores scores = evaluation.answers().scores(stated.data(), tested.count());
       json.put("testLoss", evaluation.meanLoss());
       json.put("testScores", scores);

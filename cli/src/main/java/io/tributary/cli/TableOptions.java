@@ -23,7 +23,7 @@ final class TableOptions {
       description =
           "A site's file: the table is written as its data is, with its names, words and units."
               + " Default: as the job says.")
-  private Path config;
+  Path config;
 
   @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
   private boolean decimalComma;
@@ -33,7 +33,7 @@ final class TableOptions {
       description = "Of the table: ${COMPLETION-CANDIDATES}. Default: utf-8.")
   private TextEncoding encoding;
 
-  /** A file or a directory: JSON Lines by its ending, else CSV. */
+  /** A file or a directory: JSON Lines, a query or pictures by their endings, else CSV. */
   DataSource source(Path path) {
     return source(path, false);
   }
@@ -48,7 +48,16 @@ final class TableOptions {
     }
     keys.put("path", path.toString());
     keys.put("format", json ? DataFormat.JSON_LINES : DataFormat.CSV);
-    if (json) {
+    DataFormat found = DataFormat.at(path);
+    if (found != DataFormat.SQL) {
+      keys.remove("database");
+    }
+    if (found == DataFormat.SQL || found == DataFormat.IMAGES) {
+      keys.put("format", found);
+    } else {
+      keys.remove("resize");
+    }
+    if (keys.get("format") != DataFormat.CSV) {
       keys.keySet().removeAll(Set.of("delimiter", "header"));
     }
     if (decimalComma) {

@@ -62,9 +62,17 @@ abstract class ExampleFederation {
   }
 
   void copy(String example) throws IOException {
-    try (Stream<Path> files = Files.list(Path.of("../examples", example))) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
-        Files.copy(file, directory.resolve(file.getFileName()));
+    try (Stream<Path> files = Files.walk(Path.of("../examples", example))) {
+      for (Path file :
+          files
+              .filter(
+                  each ->
+                      Files.isRegularFile(each)
+                          && (each.getNameCount() == 4 || each.toString().endsWith(".png")))
+              .toList()) {
+        Path copy = directory.resolve(file.subpath(3, file.getNameCount()));
+        Files.createDirectories(copy.getParent());
+        Files.copy(file, copy);
       }
     }
   }

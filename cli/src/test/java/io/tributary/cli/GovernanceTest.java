@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -150,6 +151,7 @@ class GovernanceTest extends ExampleFederation {
     await("audit show --config ~north.yaml announced", "stopped");
   }
 
+  @Tag("slow")
   @Test
   void quietHoursInTheMiddleOfAJobFailNoRound() throws Exception {
     add("north.yaml", "policy: {quiet-hours: 00:00-00:01 UTC}");

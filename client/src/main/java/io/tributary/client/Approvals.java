@@ -57,12 +57,18 @@ public final class Approvals {
   }
 
   Optional<Decision> decision(String digest) {
-    try {
-      return Optional.of(
-              ConfigReader.readJson(read(digest + ".decision"), Decision.class, "the decision"))
-          .filter(found -> digest.equals(found.job()) && found.approved() != null);
-    } catch (IOException | UserErrorException e) {
+    if (Files.notExists(directory.resolve(digest + ".decision"))) {
       return Optional.empty();
+    }
+    Decision damaged =
+        new Decision(
+            digest, false, "nobody", "the decision cannot be read, and must be made again");
+    try {
+      Decision found =
+          ConfigReader.readJson(read(digest + ".decision"), Decision.class, "the decision");
+      return Optional.of(digest.equals(found.job()) && found.approved() != null ? found : damaged);
+    } catch (IOException | UserErrorException e) {
+      return Optional.of(damaged);
     }
   }
 
@@ -174,20 +180,19 @@ public final class Approvals {
           "job %s is not approved, because nobody has read it: first run `tributary client explain %s --config FILE`"
               .formatted(job.name(), job.digest().substring(0, SHORT_DIGITS)));
     }
-    audit.require(
-        Audit.user(),
-        approved ? "approved" : "refused",
-        "name",
-        job.name(),
-        "job",
-        job.digest(),
-        "reason",
-        reason);
+    // Work begins only after the line "approved", and has stopped before the line "refused".
+    Object[] facts = {"name", job.name(), "job", job.digest(), "reason", reason};
+    if (approved) {
+      audit.require(Audit.user(), "approved", facts);
+    }
     write(
         job.digest() + ".decision",
         ConfigReader.toCanonicalJson(
             new Decision(
                 job.digest(), approved, Audit.user(), reason == null ? null : OneLine.of(reason))));
+    if (!approved) {
+      audit.note(Audit.user(), "refused", facts);
+    }
   }
 
   private byte[] read(String name) throws IOException {

@@ -7,6 +7,7 @@ import io.tributary.client.TaskExecutor.Ticket;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
@@ -184,9 +185,6 @@ final class ClientTasks {
   void connected(WireConnection opened) {
     connection = opened;
     useful = false;
-    if (!awaitsReceipt()) {
-      dropIfRefused();
-    }
     if (current != null) {
       tell(current);
     }
@@ -219,6 +217,9 @@ final class ClientTasks {
         && !consent.approval(current.job).agrees()) {
       drop(Level.WARN, "its job is not approved any more");
       forget();
+      if (connection != null) {
+        consent.tell(null, connection::send);
+      }
     }
   }
 
@@ -304,6 +305,9 @@ final class ClientTasks {
 
   /** Sends what a task has for the coordinator, unless it was sent on this connection. */
   private void tell(ClientTask task) {
+    if (!awaitsReceipt()) {
+      dropIfRefused();
+    }
     if (connection == null) {
       return;
     }
@@ -331,12 +335,15 @@ final class ClientTasks {
       AnswerSums answers =
           setup.policy().lets(SitePolicy.SCORES) ? evaluation.answers() : AnswerSums.NONE;
       connection.send(
-          ClientMessages.report(
-              task.id,
-              evaluation.lossTotal(),
-              evaluation.exampleCount(),
-              answers.counts(),
-              answers.sums()));
+          evaluation.statistics() != null
+              ? ClientMessages.statistics(
+                  task.id, ConfigReader.toCanonicalJson(evaluation.statistics()))
+              : ClientMessages.report(
+                  task.id,
+                  evaluation.lossTotal(),
+                  evaluation.exampleCount(),
+                  answers.counts(),
+                  answers.sums()));
       await("no outcome of the task");
     }
   }

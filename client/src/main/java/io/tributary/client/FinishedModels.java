@@ -165,7 +165,8 @@ final class FinishedModels {
       known.job = JobSpec.fromJson(jobJson);
       known.digest = entry.resultDigest().hex();
       Optional<Path> cached = ModelCache.find(home.models(), known.digest);
-      if (policy.objectionToModel(known.job).isPresent()
+      if (known.job.asksStatistics()
+          || policy.objectionToModel(known.job).isPresent()
           || (cached.isEmpty() && !hasTrained(run))) {
         return true; // this site had no part in it
       }

@@ -230,7 +230,8 @@ public final class PrivacyAccount {
 
   /** Whether a job is this account's matter: all are at a site with a budget. */
   boolean governs(JobSpec job) {
-    return budget != null || job.protectsRecords();
+    return (budget != null && !job.asksStatistics())
+        || job.protectsRecords(); // of those, the policy decides
   }
 
   /**

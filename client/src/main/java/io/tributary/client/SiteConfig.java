@@ -191,6 +191,7 @@ public record SiteConfig(
           "trainers has " + trainers.size() + " entries but at most " + MAX_TRAINERS + " are used");
     }
     policy = policy == null ? SitePolicy.DEFAULT : policy;
+    policy = privacy == null ? policy : policy.underBudget();
     reconnect = reconnect == null ? ReconnectBounds.DEFAULT : reconnect;
     training = training == null ? SiteTraining.AS_THE_JOB_SAYS : training;
     if (tokenizer != null && tokenizer.isBlank()) {

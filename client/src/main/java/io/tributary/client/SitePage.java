@@ -208,48 +208,58 @@ final class SitePage implements PageServer.Subject {
     Map<String, Cell> facts =
         last.map(
                 terms ->
-                    facts(
-                        "for job",
-                        terms.job().name(),
-                        "columns that it reads",
-                        terms.job().modelConfig() instanceof TableConfig table
-                            ? table.features().stream()
-                                .map(Feature::name)
-                                .collect(Collectors.joining(", ", "", ", " + table.label().name()))
-                            : null,
-                        "each round",
-                        "an update of "
-                            + terms.job().updateBytes()
-                            + " bytes, its weight "
-                            + terms.weight()
-                            + terms.job().trainingMetrics().stream()
-                                .filter(config.policy()::lets)
-                                .map(name -> ", " + name)
-                                .collect(Collectors.joining()),
-                        "each evaluation",
-                        !config.policy().lets(SitePolicy.LOSS)
-                            ? "nothing"
-                            : (terms.privacy() == null
-                                    ? config.policy().lets(SitePolicy.SCORES)
-                                        ? "the loss, and counts or sums of the answers, over "
-                                        : "the loss over "
-                                    : "the loss with noise, over ")
-                                + terms.plan().evaluationExamples()
-                                + " examples",
-                        "masks",
-                        terms.job().masksUpdates()
-                            ? Cell.of(
-                                "the update, in a sum of at least " + terms.job().round().quorum(),
-                                Look.GOOD)
-                            : Cell.of("none: the coordinator sees the update", Look.WARN),
-                        "noise",
-                        terms.privacy() == null
-                            ? Cell.of("none: an update can betray its records", Look.WARN)
-                            : Cell.of(
-                                "epsilon "
-                                    + Sheet.number(terms.job().privacy().epsilon())
-                                    + " for the whole job",
-                                Look.GOOD)))
+                    terms.job().asksStatistics()
+                        ? facts(
+                            "for job",
+                            terms.job().name(),
+                            "statistics",
+                            Cell.of(
+                                "counts and sums, without noise: tributary client explain shows them",
+                                Look.WARN))
+                        : facts(
+                            "for job",
+                            terms.job().name(),
+                            "columns that it reads",
+                            terms.job().modelConfig() instanceof TableConfig table
+                                ? table.features().stream()
+                                    .map(Feature::name)
+                                    .collect(
+                                        Collectors.joining(", ", "", ", " + table.label().name()))
+                                : null,
+                            "each round",
+                            "an update of "
+                                + terms.job().updateBytes()
+                                + " bytes, its weight "
+                                + terms.weight()
+                                + terms.job().trainingMetrics().stream()
+                                    .filter(config.policy()::lets)
+                                    .map(name -> ", " + name)
+                                    .collect(Collectors.joining()),
+                            "each evaluation",
+                            !config.policy().lets(SitePolicy.LOSS)
+                                ? "nothing"
+                                : (terms.privacy() == null
+                                        ? config.policy().lets(SitePolicy.SCORES)
+                                            ? "the loss, and counts or sums of the answers, over "
+                                            : "the loss over "
+                                        : "the loss with noise, over ")
+                                    + terms.plan().evaluationExamples()
+                                    + " examples",
+                            "masks",
+                            terms.job().masksUpdates()
+                                ? Cell.of(
+                                    "the update, in a sum of at least "
+                                        + terms.job().round().quorum(),
+                                    Look.GOOD)
+                                : Cell.of("none: the coordinator sees the update", Look.WARN),
+                            "noise",
+                            terms.privacy() == null
+                                ? Cell.of("none: an update can betray its records", Look.WARN)
+                                : Cell.of(
+                                    "epsilon "
+                                        + Sheet.number(terms.job().privacy().epsilon())
+                                        + " for the whole job",
+                                    Look.GOOD)))
             .orElseGet(
                 () ->
                     facts(

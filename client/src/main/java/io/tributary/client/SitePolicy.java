@@ -4,14 +4,15 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.masks.Members;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
-import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
@@ -56,6 +57,9 @@ import java.util.stream.Stream;
  * @param metrics the only ones that may leave; default: all
  * @param quietHours such as {@code mon-fri 07:00-18:00 Europe/Berlin}: no task is begun then
  * @param approval whether a person has to approve each job
+ * @param statistics whether they are given; default: unless a budget, max-epsilon, least-sum or
+ *     metrics restricts what leaves
+ * @param leastCell fewest records in a count of statistics; default 10
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -74,7 +78,11 @@ public record SitePolicy(
     Double maxEpsilon,
     List<String> metrics,
     @JsonFormat(with = JsonFormat.Feature.ACCEPT_SINGLE_VALUE_AS_ARRAY) List<String> quietHours,
-    Approval approval) {
+    Approval approval,
+    Boolean statistics,
+    Integer leastCell) {
+  static final String NO_STATISTICS =
+      "statistics have no noise and no masks, and epsilon does not cover them: this site gives them only with policy.statistics: true";
   static final String LOSS = "held-out-loss";
   static final String SCORES = "scores";
   private static final List<String> METRICS =
@@ -126,12 +134,16 @@ public record SitePolicy(
         null,
         null,
         null,
+        null,
+        null,
         null);
   }
 
   /** Fills defaults and checks all bounds. */
   public SitePolicy {
     approval = approval == null ? Approval.AUTOMATIC : approval;
+    leastCell = leastCell == null ? 10 : leastCell;
+    positive("least-cell", leastCell);
     jobs = words(jobs);
     models = words(models);
     metrics = words(metrics);
@@ -166,10 +178,13 @@ public record SitePolicy(
    * io.tributary.common.model.TransformerConfig#MAX_LAYERS}.
    */
   Optional<String> objectionToModel(JobSpec job) {
-    if (columns != null && job.modelConfig() instanceof TableConfig table) {
+    if (columns != null && (job.asksStatistics() || job.data().features() != null)) {
       List<String> others =
-          Stream.concat(
-                  table.features().stream().map(Feature::name), Stream.of(table.label().name()))
+          (job.asksStatistics()
+                  ? job.data().columns().stream().map(Statistics.Column::name)
+                  : Stream.concat(
+                      job.data().features().stream().map(Feature::name),
+                      Stream.of(job.data().label().name())))
               .filter(name -> !columns.contains(name))
               .toList();
       if (!others.isEmpty()) {
@@ -189,6 +204,12 @@ public record SitePolicy(
     ExternalConfig external = job.model().external();
     if (jobs != null && !allows(jobs, job.name(), List.of(Sha256.hex(job.toJson())))) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
+    } else if (job.asksStatistics()) {
+      why =
+          Objects.requireNonNullElse(
+                  statistics, maxEpsilon == null && leastSum == null && metrics == null)
+              ? null
+              : NO_STATISTICS;
     } else if (models != null
         && !allows(
             models,
@@ -346,5 +367,10 @@ public record SitePolicy(
   /** Length of the job's model blob: its flat vector as floats. */
   static long modelBytes(JobSpec job) {
     return (long) job.modelConfig().layout().parameterCount() * Float.BYTES;
+  }
+
+  /** The same at a site with a privacy budget. */
+  SitePolicy underBudget() {
+    return statistics == null ? Kinds.with(this, "statistics", false) : this;
   }
 }

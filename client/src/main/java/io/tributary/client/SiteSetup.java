@@ -26,6 +26,11 @@ public record SiteSetup(
     boolean untilDone,
     long jitterSeed,
     SiteBudget budget) {
+  /** Lets the budget restrict the policy. */
+  public SiteSetup {
+    policy = budget == null ? policy : policy.underBudget();
+  }
+
   /** Without a budget. */
   public SiteSetup(
       SiteName site,

@@ -3,6 +3,7 @@ package io.tributary.client;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.client.data.NumericTable;
+import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessTrainer;
 import io.tributary.client.train.EvaluationTask;
@@ -25,6 +26,7 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -40,6 +42,7 @@ public final class SiteTrainers implements LocalTrainer {
   private static final String EXCHANGE = "trainers";
 
   private final LocalTrainer texts;
+  private LocalTrainer statistics;
   private final Map<String, LocalTrainer> byProgram;
 
   /**
@@ -92,7 +95,14 @@ public final class SiteTrainers implements LocalTrainer {
             ? null
             : ModelTrainer.watching(config.data(), config.tokenizerPath(), engine, ownsEngine)
                 .acceptingOneClass(config.policy().oneClass());
-    return byProgram.isEmpty() ? texts : new SiteTrainers(texts, byProgram);
+    SiteTrainers all = new SiteTrainers(texts, byProgram);
+    all.statistics = statistics(config);
+    return all;
+  }
+
+  static SiteStatistics statistics(SiteConfig config) {
+    return new SiteStatistics(
+        config.data(), config.homePath(), config.policy().leastCell(), Clock.systemUTC());
   }
 
   private static LocalTrainer trainer(TrainerRules rules, ProgramFile program, SiteConfig config) {
@@ -171,6 +181,9 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   private LocalTrainer trainer(JobSpec job) {
+    if (job.asksStatistics()) {
+      return statistics;
+    }
     if (!(job.modelConfig() instanceof ExternalConfig external)) {
       if (texts == null) {
         throw new TaskRefusedException(

@@ -72,13 +72,13 @@ public record TableReport(
     List<DataProblem> problems = new ArrayList<>();
     TableExamples examples = null;
     List<String> proposals = List.of();
-    if (job != null && (job.protectsRecords() || site.privacy() != null)) {
+    if (job != null && job.asksStatistics()) {
+      var unusedOrRefused = UpdateExplanation.of(site, job);
+    } else if (job != null && (job.protectsRecords() || site.privacy() != null)) {
       problems.addAll(TaskAdmission.privateFindings(site, job, new SiteData(table, null)));
       if (job.modelConfig()
           instanceof TableConfig model) { // why rows are of no use; none makes the site refuse
-        TableReading reading =
-            new TableReading(
-                table, IntStream.range(0, table.rows()), model.features(), model.label());
+        TableReading reading = new TableReading(table, IntStream.range(0, table.rows()), model);
         reading
             .problems()
             .forEach(

@@ -12,6 +12,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.masks.Members;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
@@ -72,6 +73,7 @@ import java.util.stream.Stream;
  * @param withheld what the site's {@code policy.metrics} keeps back of an evaluation
  * @param jobDigest for {@code policy.jobs}
  * @param modelDigest for {@code policy.models}
+ * @param statistics the very answer to a job that asks for them; else null
  */
 public record UpdateExplanation(
     String site,
@@ -95,7 +97,8 @@ public record UpdateExplanation(
     List<String> masks,
     List<String> withheld,
     String jobDigest,
-    String modelDigest) {
+    String modelDigest,
+    Statistics statistics) {
 
   /**
    * One tensor of an update.
@@ -140,7 +143,6 @@ public record UpdateExplanation(
       List.of(
           "the rows of a table, and this site's own names of columns and values",
           "the texts, and any part, name or path of them",
-          "the weights after local training (only their difference, transformed as above)",
           "gradients, optimizer state, activations and single losses",
           "metrics that the job does not declare",
           "the private key and this site's configuration");
@@ -154,6 +156,12 @@ public record UpdateExplanation(
     try (LocalTrainer trainer = SiteTrainers.open(config)) {
       SiteIdentity identity = SiteIdentity.load(config, Clock.systemUTC());
       SiteName name = identity.name();
+      if (job.asksStatistics()) {
+        return Kinds.with(
+            of(name, config.policy(), config.training(), trainer, job, WireLimits.DEFAULT),
+            "statistics",
+            SiteTrainers.statistics(config).answer(job, false, () -> {}));
+      }
       return Kinds.with(
           job.protectsRecords() || config.privacy() != null
               ? ofPrivate(name, config, trainer, job)
@@ -308,7 +316,8 @@ public record UpdateExplanation(
         List.of(),
         Stream.of(SitePolicy.LOSS, SitePolicy.SCORES).filter(name -> !policy.lets(name)).toList(),
         Sha256.hex(offered.toJson()),
-        SitePolicy.modelDigest(offered));
+        SitePolicy.modelDigest(offered),
+        null);
   }
 
   private static Message explain(Descriptor message) {
@@ -336,6 +345,11 @@ public record UpdateExplanation(
     StringBuilder out = new StringBuilder();
     line(out, "What leaves site %s for job %s", site, job);
     line(out, "  digest of the job    %s\n  digest of its model  %s", jobDigest, modelDigest);
+    if (statistics != null) {
+      return out
+          + "\nThese numbers, with the sums and squares behind them. They have no noise and no masks:\nepsilon does not cover them. Once sent, each column's answer is repeated, even if the table changes.\n\n"
+          + statistics.text();
+    }
     if (refusal != null) {
       line(out, "\nNothing: this site refuses the job, because %s.\nIf it did not:", refusal);
     }
@@ -353,6 +367,9 @@ public record UpdateExplanation(
     String all = "  in all %,d bytes in %,d chunks of at most %,d bytes";
     line(out, all, updateBytes, chunks, chunkBytes);
     line(out, "  each value: weight after training minus weight before, %s", encoding);
+    line(
+        out,
+        "  whoever reads this update and has the round's model has this site's trained weights");
     line(out, "\nTransformations, in order; if one fails, nothing is sent:");
     for (int i = 0; i < transformations.size(); i++) {
       line(out, "  %d. %s", i + 1, transformations.get(i));

@@ -103,7 +103,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.T
       if (!(Math.abs(value) <= maxAbs)) {
         throw new TaskRefusedException(
             ("a value of the update is beyond update.max-abs %s: training diverged, lower"
-                    + " local.learning-rate or state update.clipping-norm")
+                    + " local.learning-rate or state update.clipping-norm; if such steps are meant, raise update.max-abs")
                 .formatted(maxAbs));
       }
     }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
@@ -452,7 +453,25 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
       case "/v1/status" -> Map.of("GET", () -> seen(jobs.status()));
       case "/v1/rounds" -> Map.of("GET", () -> seen(jobs.status().thenApply(JobStatus::history)));
       case "/v1/jobs" ->
-          Map.of("GET", () -> seen(jobs.list()), "POST", () -> submit(asker, job(body)));
+          Map.of(
+              "GET",
+              () ->
+                  seen(
+                      jobs.list()
+                          .thenApply(
+                              all ->
+                                  asker.site() == null
+                                      ? all
+                                      : all.stream()
+                                          .map(
+                                              job ->
+                                                  Kinds.with(
+                                                      Kinds.with(job, "reason", null),
+                                                      "model-directory",
+                                                      null))
+                                          .toList())),
+              "POST",
+              () -> submit(asker, job(body)));
       case "/v1/jobs/NAME" -> Map.of("GET", () -> seen(jobs.show(name)));
       case "/v1/jobs/NAME/spec" ->
           Map.of("GET", () -> seen(jobs.spec(name).thenApply(AdminServer::canonical)));

@@ -81,6 +81,7 @@ public final class JobSheet {
   // Of the history that was drawn last.
   private List<RoundRecord> history;
   private List<Section> charts;
+  private List<Section> statistics;
   private Section rounds;
   private Section log;
   private String masks;
@@ -145,7 +146,7 @@ public final class JobSheet {
                     state(view.state(), running ? status.round() : view.round(), view.reason()),
                     verbs,
                     facts)));
-    sections.addAll(charts);
+    sections.addAll(job.asksStatistics() ? statistics : charts);
     sections.addAll(
         List.of(
             sites(status.sites(), words, troubles, running ? Look.BAD : Look.PLAIN),
@@ -348,6 +349,13 @@ public final class JobSheet {
   }
 
   private void draw(List<RoundRecord> records, List<RoundRecord> listed) {
+    statistics =
+        records.stream()
+            .limit(1)
+            .map(RoundRecord::heldOut)
+            .filter(first -> first != null && first.statistics() != null)
+            .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
+            .toList();
     history = records;
     Series loss = new Series("all sites; lower is better", new ArrayList<>());
     Series score =
@@ -624,7 +632,7 @@ public final class JobSheet {
                     state(JobViews.label(row.state()), published, row.reason()),
                     List.of(),
                     results(kept))));
-    sections.addAll(charts);
+    sections.addAll(job.asksStatistics() ? statistics : charts);
     sections.addAll(
         List.of(
             new Sheet.Table(

@@ -91,6 +91,9 @@ final class ServedJobs implements Jobs {
   /** Longest wait of a job for stewards and quiet hours; then its own deadlines run again. */
   private static final long MAX_PARKED_MILLIS = RoundRules.MAX_WAIT_MILLIS;
 
+  /** How often one site may call the operator about one job. */
+  private static final int MAX_EVENTS = 32;
+
   private record Stores(SpoolUploadStore uploads, FileModelStore models) {}
 
   /**
@@ -108,6 +111,7 @@ final class ServedJobs implements Jobs {
     private final Map<SiteName, Verdict> absent = new HashMap<>(); // kept while a site is away
     private boolean parked; // too few sites agree: it holds no slot, and its clock stands still
     private boolean waitedTooLong;
+    private final Map<SiteName, Integer> events = new HashMap<>();
     private Runnable cancelPatience = () -> {};
 
     private Job(JobRow row, Stores stores, Consumer<RoundRecord> journal) {
@@ -1036,7 +1040,7 @@ final class ServedJobs implements Jobs {
       LOG.info("job={} site={} {}", job.row.name(), site, why);
       if (answer.getVerdict() != before
           && answer.getVerdict() != Verdict.VERDICT_RESTS
-          && audit.isDue(job.runId() + site + answer.getVerdict())) {
+          && job.events.merge(site, 1, Integer::sum) <= MAX_EVENTS) {
         audit.event(
             answer.getVerdict() == Verdict.VERDICT_WAITS ? "waits" : "refused",
             job.row.name(),

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       BenchTrainCommand.class,
       BenchTableCommand.class,
+      BenchCnnCommand.class,
       BenchPrivateCommand.class,
       BenchMasksCommand.class,
       BenchTrainerCommand.class,

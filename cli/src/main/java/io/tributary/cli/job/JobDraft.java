@@ -6,8 +6,10 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.model.Feature;
 import io.tributary.common.wire.SiteCheck;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashSet;
@@ -70,6 +72,79 @@ public final class JobDraft {
     if (features.stream().allMatch(line -> line.startsWith("#"))) {
       throw refused(table, "has no column of numbers or categories beside the label");
     }
+    return draft(
+        name != null ? name : nameOf(label.name()),
+        features,
+        label.name(),
+        number ? range(label) : null,
+        values,
+        sites);
+  }
+
+  /** The same with the scaling of all sites together. */
+  public static String of(
+      List<Statistics.Column> asked, Statistics found, String label, String name, int sites) {
+    List<String> names = asked.stream().map(Statistics.Column::name).toList();
+    int labelAt = names.indexOf(label);
+    if (labelAt < 0
+        || (asked.get(labelAt).values() == null && scaling(found.columns().get(labelAt)) == null)) {
+      throw UserErrorException.usage(
+          "--label is %s but must be one of %s, with values or a deviation"
+              .formatted(label, names));
+    }
+    List<String> features =
+        IntStream.range(0, names.size())
+            .filter(at -> at != labelAt)
+            .mapToObj(at -> feature(asked.get(at), found.columns().get(at)))
+            .toList();
+    return draft(
+        name != null ? name : nameOf(label),
+        features,
+        label,
+        scaling(found.columns().get(labelAt)),
+        asked.get(labelAt).values(),
+        sites);
+  }
+
+  private static String feature(Statistics.Column asked, Statistics.Summary found) {
+    String entry = "- {name: " + Word.yaml(asked.name());
+    if (asked.values() != null) {
+      Set<String> values = new LinkedHashSet<>(asked.values());
+      if (found.gaps() > 0) {
+        values.add("unknown");
+      }
+      return entry
+          + ", kind: category, values: "
+          + words(values)
+          + (found.gaps() > 0 ? ", gap: unknown}" : "}")
+          + (found.hidden() > 0
+              ? "   # " + found.hidden() + " records are hidden: are these all values?"
+              : "");
+    }
+    return scaling(found) == null
+        ? "# left out: " + asked.name() + " (no deviation is known)"
+        : entry
+            + ", kind: number, "
+            + scaling(found)
+            + (found.gaps() > 0 ? ", gap: " + Word.of(found.mean()) : "")
+            + "}";
+  }
+
+  private static String scaling(Statistics.Summary of) {
+    return of.deviation() == null || of.deviation() == 0
+        ? null
+        : "mean: " + Word.of(of.mean()) + ", deviation: " + Word.of(of.deviation());
+  }
+
+  /** The label has a scaling, or else values. */
+  private static String draft(
+      String name,
+      List<String> features,
+      String label,
+      String scaling,
+      Collection<String> values,
+      int sites) {
+    boolean number = scaling != null;
     String job =
         """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
@@ -88,11 +163,11 @@ public final class JobDraft {
         round: {cohort: %s}  # how many sites
         """
             .formatted(
-                Word.yaml(name != null ? name : nameOf(label)),
+                Word.yaml(name),
                 String.join("\n    ", features),
-                Word.yaml(label.name()),
+                Word.yaml(label),
                 number
-                    ? range(label) + "}"
+                    ? scaling + "}"
                     : "classes: "
                         + words(values)
                         + "}"
@@ -103,14 +178,9 @@ public final class JobDraft {
     return job;
   }
 
-  private static String nameOf(Table.Column label) {
+  private static String nameOf(String label) {
     String plain =
-        label
-            .name()
-            .toLowerCase(Locale.ROOT)
-            .replaceAll("[^a-z0-9]+", " ")
-            .strip()
-            .replace(' ', '-');
+        label.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", " ").strip().replace(' ', '-');
     return plain.matches(".{1,63}") ? plain : "table";
   }
 
@@ -199,7 +269,7 @@ public final class JobDraft {
             Word.of(Math.ceil(column.numbers().getMax() / step) * step));
   }
 
-  private static String words(Set<String> values) {
+  private static String words(Collection<String> values) {
     return values.stream().map(Word::yaml).toList().toString();
   }
 

@@ -82,7 +82,12 @@ public final class NextSteps {
   private static String use(ModelConfig config, Path models, String reading) {
     String model = " --model " + word(shown(models));
     if (config instanceof TableConfig || Objective.of(config) == Objective.CLASSIFICATION) {
-      return "predict" + model + reading + " --data new.csv --out answers.csv";
+      return "predict"
+          + model
+          + reading
+          + " --data "
+          + (config instanceof TableConfig table && table.image() != null ? "PICTURES" : "new.csv")
+          + " --out answers.csv";
     }
     return speaks(config, models)
         ? "generate" + model + " --prompt \"To be, or not\""

@@ -108,7 +108,9 @@ public record ModelView(
           out,
           "reads",
           "%s",
-          table.features().stream().map(Feature::name).collect(Collectors.joining(", ")));
+          table.image() != null
+              ? "pictures of " + table.image() + " pixels"
+              : table.features().stream().map(Feature::name).collect(Collectors.joining(", ")));
       fact(
           out,
           "answers",

@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.MessageDigest;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.HexFormat;
 
 /**
@@ -23,6 +25,10 @@ record DataFingerprint(String digest) {
    */
   static DataFingerprint of(DataSource source, DataLimits limits) throws IOException {
     MessageDigest digest = Sha256.begin();
+    if (source.database()
+        != null) { // nothing tells that a database has changed: it is asked anew every day
+      digest.update(LocalDate.now(ZoneOffset.UTC).toString().getBytes(StandardCharsets.UTF_8));
+    }
     for (Path file : DataFiles.at(source.location(), limits)) {
       BasicFileAttributes seen = Files.readAttributes(file, BasicFileAttributes.class);
       String line =

@@ -18,15 +18,25 @@ public enum DataFormat {
   CSV,
   /** Each line of a file is one JSON object with one text. */
   @JsonProperty("json-lines")
-  JSON_LINES;
+  JSON_LINES,
+  /** A file with one query, whose answer is the table. */
+  @JsonProperty("sql")
+  SQL,
+  /** Pictures in folders by label, or IDX files. */
+  @JsonProperty("images")
+  IMAGES;
 
   /** The format of what is at a path, unless it is stated: by directory and ending. */
   public static DataFormat at(Path path) {
+    if (Pictures.areAt(path)) {
+      return IMAGES;
+    }
     if (Files.isDirectory(path)) {
       return FOLDERS;
     }
     return switch (ending(path)) {
       case "csv", "tsv" -> CSV;
+      case "sql" -> SQL;
       case "jsonl", "ndjson" -> JSON_LINES;
       default -> TEXT;
     };
@@ -41,7 +51,7 @@ public enum DataFormat {
 
   /** Whether texts are chosen from named columns or keys. */
   boolean hasColumns() {
-    return this == CSV || this == JSON_LINES;
+    return this != TEXT && this != FOLDERS;
   }
 
   @Override

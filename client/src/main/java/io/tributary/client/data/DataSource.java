@@ -8,6 +8,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.ImageSize;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
@@ -41,6 +42,8 @@ import java.util.regex.Pattern;
  * @param columns of a table: how the job's columns are written here, by the job's names
  * @param decimalComma of a table: whether one and a half is written 1,5
  * @param person column or key: in a private job all rows with one value of it are one record
+ * @param database that the query in the file {@code path} asks
+ * @param resize the width and height to which every picture is brought
  */
 public record DataSource(
     String path,
@@ -53,7 +56,9 @@ public record DataSource(
     TextEncoding encoding,
     Map<String, Column> columns,
     Boolean decimalComma,
-    String person) {
+    String person,
+    Database database,
+    ImageSize resize) {
   private static final int MAX_TEXT_COLUMNS = 64;
   private static final int MAX_NAME_CHARS = 256;
   private static final int MAX_LABELS = 10_000;
@@ -123,6 +128,22 @@ public record DataSource(
     if (Boolean.FALSE.equals(header)) {
       requireNumbers(text, label);
     }
+    format =
+        format != null
+            ? format
+            : database != null ? DataFormat.SQL : resize != null ? DataFormat.IMAGES : null;
+    if ((format == DataFormat.SQL) != (database != null)) {
+      throw new IllegalArgumentException(
+          "a query needs both in the site's file: data.path, a file that ends in .sql, and data.database (docs/data.md)");
+    }
+    if (format == DataFormat.SQL || format == DataFormat.IMAGES) {
+      refuseUnused("text", text, format, "csv and json-lines");
+    }
+    if (format == DataFormat.IMAGES) {
+      refuseUnused("person", person, format, "csv and json-lines");
+    } else {
+      refuseUnused("resize", resize, format, "images");
+    }
     if (format != null) {
       requireFit(format, text, label, labels, delimiter, header);
       if (!format.hasColumns()) {
@@ -151,7 +172,9 @@ public record DataSource(
       String delimiter,
       Boolean header,
       TextEncoding encoding) {
-    this(path, format, text, label, labels, delimiter, header, encoding, null, null, null);
+    this(
+        path, format, text, label, labels, delimiter, header, encoding, null, null, null, null,
+        null);
   }
 
   /** Whether what is there has columns, none of which is named as a text. */
@@ -188,7 +211,10 @@ public record DataSource(
 
   /** The same, its path relative to a directory. */
   public DataSource resolvedAgainst(Path directory) {
-    return Kinds.with(this, "path", directory.resolve(path).normalize().toString());
+    return Kinds.with(
+        database == null ? this : Kinds.with(this, "database", database.resolvedAgainst(directory)),
+        "path",
+        directory.resolve(path).normalize().toString());
   }
 
   /**

@@ -2,10 +2,13 @@ package io.tributary.client.data;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.Feature;
 import io.tributary.training.network.NumericExamples;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -36,6 +39,16 @@ public final class NumericTable {
         Table.read(
             Kinds.with(DataSource.of(source.path()), "format", DataFormat.CSV),
             DataLimits.standard());
+    Map<String, Double> ranges = new TreeMap<>();
+    table
+        .columns()
+        .forEach(
+            column ->
+                ranges.put(column.name(), column.numbers().getMax() - column.numbers().getMin()));
+    ranges.remove(
+        Objects.requireNonNullElse(source.label(), table.names().get(table.names().size() - 1)));
+    ranges.keySet().retainAll(Objects.requireNonNullElse(source.features(), table.names()));
+    Feature.unscaled(ranges).ifPresent(warning -> LOG.warn("{}: {}", source.path(), warning));
     return of(table, IntStream.range(0, table.rows()).toArray(), source);
   }
 

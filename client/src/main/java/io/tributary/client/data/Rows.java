@@ -97,7 +97,11 @@ public final class Rows {
    */
   public static void ofTable(DataSource stated, DataLimits limits, Header header) {
     DataSource source = stated.completed();
-    if (!source.format().hasColumns()) {
+    if (source.database() != null) {
+      source.database().read(source.location(), limits, header);
+      return;
+    }
+    if (!source.format().hasColumns() || source.format() == DataFormat.IMAGES) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           source.path()

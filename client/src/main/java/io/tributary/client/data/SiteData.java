@@ -159,10 +159,9 @@ public final class SiteData {
   /** The records of a table; kept for the job's next tasks. */
   public synchronized TableRecords tableRecords(TableConfig model) {
     Table read = table.byRecord(model.features(), model.label());
-    if (tableRecords == null || tableRecords.table() != read) {
+    if (tableRecords == null || tableRecords.table() != read || holdsPictures()) {
       int[] all = rows == null ? IntStream.range(0, read.rows()).toArray() : rows;
-      TableReading reading =
-          new TableReading(read, IntStream.of(all), model.features(), model.label());
+      TableReading reading = new TableReading(read, IntStream.of(all), model);
       tableRecords =
           new TableRecords(read, read.records(all), reading, reading.scaled(all, model.features()));
     }
@@ -203,5 +202,10 @@ public final class SiteData {
   /** The digest of this site's own tokenizer, or {@link TextModelConfig#BYTES} if it has none. */
   public String tokenizer() {
     return tokenizer;
+  }
+
+  /** Whether the rows of its table are pictures. */
+  public boolean holdsPictures() {
+    return holdsTable() && table.holdsPictures();
   }
 }

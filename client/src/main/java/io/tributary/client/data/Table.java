@@ -4,6 +4,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.Label;
+import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -118,6 +119,8 @@ public final class Table {
   private final NavigableMap<Integer, Path> files = new TreeMap<>(); // by their first rows
   private final List<int[]> blocks = new ArrayList<>(); // null for one that lies on disk
   private RandomAccessFile spilled; // closed when the table is collected
+  private final List<Picture> pictures =
+      new ArrayList<>(); // by row; then the only column is the label
   private int heldBlocks;
   private int width; // the columns, and the line
   private int rows;
@@ -137,6 +140,10 @@ public final class Table {
    */
   public static Table read(DataSource source, DataLimits limits) {
     Table table = new Table(source, limits);
+    if (source.completed().format() == DataFormat.IMAGES) {
+      table.readPictures();
+      return table;
+    }
     Rows.ofTable(source, limits, table::begin);
     if (table.rows == 0) {
       throw Rows.failed(source.path() + " has no rows below its header: give some", null);
@@ -150,6 +157,17 @@ public final class Table {
    * read.
    */
   synchronized Table byRecord(List<Feature> features, Label label) {
+    if (holdsPictures()) { // all of their labels are kept
+      if (recordNames == null) {
+        IntFunction<String> labels = texts(0);
+        recordNames =
+            IntStream.range(0, rows)
+                .mapToLong(
+                    row -> Records.name(Sha256.hex(picture(row).bytes()) + labels.apply(row)))
+                .toArray();
+      }
+      return this;
+    }
     if (List.of(features, label).equals(lastColumns)) {
       return lastByRecord;
     }
@@ -206,6 +224,64 @@ public final class Table {
     lastColumns = List.of(features, label);
     lastByRecord = table;
     return table;
+  }
+
+  /** Reads a table with one row for each record: with {@code data.person}, each person's first. */
+  static Table ofPersons(DataSource source, DataLimits limits) {
+    if (source.person() == null) {
+      return read(source, limits);
+    }
+    Table table = new Table(source, limits);
+    Set<Long> seen = new HashSet<>(Set.of(Records.person("")));
+    Rows.ofTable(
+        source,
+        limits,
+        names -> {
+          Rows.Sink<String[]> sink = table.begin(names);
+          int person = names.indexOf(source.person());
+          return (file, line, cells) -> {
+            if (seen.add(Records.person(cells[person]))) {
+              sink.row(file, line, cells);
+            }
+          };
+        });
+    return table;
+  }
+
+  private void readPictures() {
+    columns.add(new Column("label"));
+    width = 2;
+    heldBlocks = Integer.MAX_VALUE;
+    long[] bytes = {0};
+    Pictures.read(
+        source,
+        limits,
+        (file, place, label, picture) -> {
+          bytes[0] += picture.bytes().length + DataLimits.BYTES_A_TEXT;
+          if (bytes[0] > limits.room()) {
+            throw Rows.failed(
+                "%s has more than the %d bytes of pixels that fit: state data.resize, or raise -Xmx by TRIBUTARY_JAVA_OPTS"
+                    .formatted(source.path(), limits.room()),
+                null);
+          }
+          pictures.add(picture);
+          add(file, place, new String[] {label});
+        });
+    if (columns.get(0).gaps == rows || !columns.get(0).complete) {
+      throw Rows.failed(
+          source.path()
+              + " has no pictures with a label, or thousands of labels: put them into a folder for each label, or the labels of an IDX file beside it",
+          null);
+    }
+  }
+
+  /** Whether each row is a picture. */
+  public boolean holdsPictures() {
+    return !pictures.isEmpty();
+  }
+
+  Picture picture(int row) {
+    return pictures.get(row);
   }
 
   /** The records of some rows of a table that was read {@link #byRecord}. */

@@ -8,6 +8,7 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.table.ScaledRows;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
@@ -44,7 +45,7 @@ public final class TableExamples {
    */
   TableExamples(Table table, IntStream rows, JobSpec job, boolean oneClass, BitSet dictated) {
     TableConfig stated = (TableConfig) job.modelConfig();
-    reading = new TableReading(table, rows, stated.features(), stated.label());
+    reading = new TableReading(table, rows, stated);
     int[] usable = reading.usable();
     BitSet held = new BitSet();
     DoubleSummaryStatistics labels = new DoubleSummaryStatistics();
@@ -54,14 +55,15 @@ public final class TableExamples {
     for (int i = 0; i < usable.length; i++) {
       reading.read(usable[i], row);
       labels.accept(row[row.length - 1]);
-      long hash = 0;
+      long hash = stated.image() == null ? 0 : Arrays.hashCode(table.picture(usable[i]).bytes());
       for (float value : row) {
         hash = Long.rotateLeft(hash ^ Float.floatToIntBits(value), 29) * 0x9E3779B97F4A7C15L;
       }
       // Equal rows are different persons: in a table of few categories each needs a draw of its
       // own.
+      // Equal pictures are copies.
       int copy =
-          copies.size() < MAX_COUNTED_ROWS || copies.containsKey(hash)
+          stated.image() == null && (copies.size() < MAX_COUNTED_ROWS || copies.containsKey(hash))
               ? copies.merge(hash, 1, Integer::sum)
               : 1;
       double draw =

@@ -5,7 +5,9 @@ import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.Label;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.table.ScaledRows;
 import java.util.ArrayList;
@@ -38,6 +40,9 @@ public final class TableReading {
   private final Table table;
   private final Field[] fields;
   private final int[] usable;
+  private final ImageSize image; // null unless pictures are read
+  private int misfits;
+  private int firstMisfit;
 
   /** One of the job's columns in this table. */
   private final class Field {
@@ -56,6 +61,8 @@ public final class TableReading {
     private long unknown;
     private long dropped;
     private long numbers;
+    private float least = Float.POSITIVE_INFINITY;
+    private float most = Float.NEGATIVE_INFINITY;
     private long outside;
     private int firstOutside;
 
@@ -144,6 +151,8 @@ public final class TableReading {
         return !Float.isNaN(gap);
       }
       numbers++;
+      least = Math.min(least, value);
+      most = Math.max(most, value);
       if (isOutside(feature, value) && outside++ == 0) {
         firstOutside = row;
       }
@@ -276,6 +285,24 @@ public final class TableReading {
    * @param label null where rows need none
    */
   public TableReading(Table table, IntStream rows, List<Feature> features, Label label) {
+    this(table, rows, features, label, null);
+  }
+
+  /** Looks at some rows, or pictures, as a model reads them. */
+  public TableReading(Table table, IntStream rows, TableConfig model) {
+    this(table, rows, model.features(), model.label(), model.image());
+  }
+
+  private TableReading(
+      Table table, IntStream rows, List<Feature> features, Label label, ImageSize image) {
+    if (image != null && !table.holdsPictures()) {
+      throw Rows.failed(
+          "the job reads pictures but "
+              + table.source().path()
+              + " holds none: name folders of them, or an IDX file",
+          null);
+    }
+    this.image = image;
     this.table = table;
     this.fields =
         Stream.concat(
@@ -287,7 +314,10 @@ public final class TableReading {
 
   private boolean count(int row) {
     int[] cells = table.cells(row);
-    boolean all = true;
+    boolean all = image == null || table.picture(row).misfit(image).isEmpty();
+    if (!all && misfits++ == 0) {
+      firstMisfit = row;
+    }
     for (Field field : fields) {
       all &= field.count(row, cells);
     }
@@ -354,6 +384,20 @@ public final class TableReading {
       centres[f] = (float) feature.centre();
       factors[f] = (float) (1 / feature.spread());
     }
+    if (image != null) {
+      return new ScaledRows(
+          rows.length,
+          (row, into) -> {
+            Picture picture = table.picture(rows[row]);
+            if (picture.misfit(image).isEmpty()) {
+              picture.read(image.channels(), into);
+              into[image.values()] =
+                  (fields[0].value(table.cells(rows[row])) - centres[0]) * factors[0];
+            } else {
+              Arrays.fill(into, DROPPED); // only a private job asks for such a row
+            }
+          });
+    }
     return new ScaledRows(
         rows.length,
         new ScaledRows.Source() {
@@ -412,6 +456,34 @@ public final class TableReading {
   public List<DataProblem> problems() {
     List<DataProblem> problems = new ArrayList<>();
     Arrays.stream(fields).forEach(field -> field.addProblems(problems));
+    if (misfits > 0) {
+      problems.add(
+          new DataProblem(
+              Severity.REFUSED,
+              table.file(firstMisfit).toString(),
+              null,
+              table.picture(firstMisfit).misfit(image).orElseThrow()
+                  + " (pictures of other sizes: "
+                  + misfits
+                  + ")"));
+    }
+    Map<String, Double> ranges = new TreeMap<>();
+    Arrays.stream(fields)
+        .filter(
+            field ->
+                !field.isLabel
+                    && !field.feature.categorical()
+                    && field.feature.scale() == null
+                    && usable.length >= TableExamples.LEAST_ROWS)
+        .forEach(
+            field ->
+                ranges.put(
+                    field.feature.name(), (field.most - field.least) / field.feature.spread()));
+    Feature.unscaled(ranges)
+        .ifPresent(
+            warning ->
+                problems.add(
+                    new DataProblem(Severity.WARNING, table.source().path(), null, warning)));
     return problems;
   }
 
@@ -462,11 +534,13 @@ public final class TableReading {
       }
     }
     String refusal =
-        !missing.isEmpty()
-            ? "has no column for " + Rows.shown(missing)
-            : unknown.isEmpty()
-                ? null
-                : "has values that the job does not know in " + Rows.shown(unknown.keySet());
+        misfits > 0
+            ? "has pictures of another size than " + image
+            : !missing.isEmpty()
+                ? "has no column for " + Rows.shown(missing)
+                : unknown.isEmpty()
+                    ? null
+                    : "has values that the job does not know in " + Rows.shown(unknown.keySet());
     return new SiteCheck(
         (long) usable.length,
         missing,
@@ -474,7 +548,7 @@ public final class TableReading {
         units,
         refusal == null
             ? null
-            : "this site's table "
+            : (image == null ? "this site's table " : "this site ")
                 + refusal
                 + ": `tributary client data` at the site says what to do");
   }

@@ -38,6 +38,7 @@ final class TextFiles {
    */
   void read(Path file) throws IOException {
     switch (source.format()) {
+      case SQL, IMAGES -> throw new IllegalStateException(source.format() + " holds no texts");
       case TEXT -> whole(file, null);
       case FOLDERS -> whole(file, DataFiles.folder(source.location(), file));
       case CSV -> rows.csv(file, this::columns);

@@ -1,6 +1,7 @@
 package io.tributary.client.train;
 
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.Statistics;
 
 /**
  * An evaluation of a model on held-out text.
@@ -9,8 +10,15 @@ import io.tributary.common.job.AnswerSums;
  *     log-likelihoods of its predictions
  * @param exampleCount how many they are
  * @param answers from which accuracy and its likes follow
+ * @param statistics of a job that asks for them; else null
  */
-public record LocalEvaluation(double lossTotal, long exampleCount, AnswerSums answers) {
+public record LocalEvaluation(
+    double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
+  /** Of a model. */
+  public LocalEvaluation(double lossTotal, long exampleCount, AnswerSums answers) {
+    this(lossTotal, exampleCount, answers, null);
+  }
+
   /** An evaluation by the loss alone. */
   public LocalEvaluation(double lossTotal, long exampleCount) {
     this(lossTotal, exampleCount, AnswerSums.NONE);

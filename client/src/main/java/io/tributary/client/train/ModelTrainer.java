@@ -151,9 +151,7 @@ public final class ModelTrainer implements LocalTrainer {
     lookForChanges();
     SiteData site = (candidate == null ? data : candidate).get(0);
     if (job.modelConfig() instanceof TableConfig table) {
-      if (!site.holdsTable()) {
-        throw new TaskRefusedException(TaskExamples.NO_TABLE);
-      }
+      TaskExamples.requireKind(job, site);
       SiteData.TableRecords read;
       try {
         read = site.tableRecords(table);
@@ -172,10 +170,11 @@ public final class ModelTrainer implements LocalTrainer {
                   "rows",
                   IntStream.range(0, read.rows().count())
                       .filter(row -> Arrays.binarySearch(read.reading().usable(), row) < 0)),
-          (weights, work) ->
-              work.accept(
-                  new TableEngine(table, weights)
-                      .byRecord(read.rows(), job.local().classWeights())));
+          (weights, work) -> {
+            try (TableEngine own = TrainingEngine.of(engine, table, weights)) {
+              work.accept(own.byRecord(read.rows(), job.local().classWeights()));
+            }
+          });
     }
     TokenizedTexts all = TaskExamples.tokenized(job, site);
     try {
@@ -352,14 +351,15 @@ public final class ModelTrainer implements LocalTrainer {
     try {
       TrainingResult result;
       if (job.modelConfig() instanceof TableConfig table) {
-        result =
-            new TableEngine(table, task.weights())
-                .train(
-                    rows(job, data, TableExamples::training),
-                    job.local(),
-                    task.learningRate(),
-                    task.batchSeed(),
-                    progress);
+        try (TableEngine own = TrainingEngine.of(engine, table, task.weights())) {
+          result =
+              own.train(
+                  rows(job, data, TableExamples::training),
+                  job.local(),
+                  task.learningRate(),
+                  task.batchSeed(),
+                  progress);
+        }
       } else {
         ExampleSource examples = examples(job, data);
         result =
@@ -394,8 +394,9 @@ public final class ModelTrainer implements LocalTrainer {
   private Evaluation evaluated(JobSpec job, float[] weights, TaskControl control, boolean counts) {
     if (job.modelConfig() instanceof TableConfig table) {
       ScaledRows rows = rows(job, data, TableExamples::heldOut);
-      return new TableEngine(table, weights)
-          .evaluate(rows, done -> control.progress(done, rows.count()));
+      try (TableEngine own = TrainingEngine.of(engine, table, weights)) {
+        return own.evaluate(rows, done -> control.progress(done, rows.count()));
+      }
     }
     ExampleSource examples = examples(job, data);
     long total = counts ? examples.heldOutTargets() : 0;

@@ -7,7 +7,9 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.TrainingEngine;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
@@ -60,7 +62,7 @@ final class TaskExamples {
             new InfillingExamples(
                 tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
         case CLASSIFICATION -> labelled(job, model, texts);
-        case CUSTOM, REGRESSION -> throw new IllegalStateException("refused above");
+        case CUSTOM, REGRESSION, STATISTICS -> throw new IllegalStateException("refused above");
       };
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
@@ -73,9 +75,7 @@ final class TaskExamples {
    * @throws TaskRefusedException if the data is no table
    */
   static TableExamples rows(JobSpec job, SiteData data, boolean oneClass) {
-    if (!data.holdsTable()) {
-      throw new TaskRefusedException(NO_TABLE);
-    }
+    requireKind(job, data);
     return data.examples(
         job,
         oneClass,
@@ -84,7 +84,7 @@ final class TaskExamples {
 
   /** The texts as the job's model reads them; refuses for nothing that they hold. */
   static TokenizedTexts tokenized(JobSpec job, SiteData data) {
-    if (job.objective() == Objective.CUSTOM) {
+    if (job.objective() == Objective.CUSTOM || job.asksStatistics()) {
       throw new TaskRefusedException(
           "the job's model is an external network but this site has a trainer for models of the"
               + " family only: the site must name a trainer for model.external.program in its own"
@@ -141,5 +141,24 @@ final class TaskExamples {
     // Texts of one class only are welcome: skewed labels are what federations have.
     return new LabelledExamples(
         labelled, texts.marks(), model.contextLength(), job.data().heldOutShare(), job.seed());
+  }
+
+  static void requireKind(JobSpec job, SiteData data) {
+    if (job.data().image() != null && ((TableConfig) job.modelConfig()).convolves()) {
+      TrainingEngine.missingLibrary()
+          .ifPresent(
+              why -> {
+                throw new TaskRefusedException(why);
+              });
+    }
+    if ((job.data().image() != null) != data.holdsPictures()) {
+      throw new TaskRefusedException(
+          data.holdsPictures()
+              ? "the job reads a table but this site's data is pictures"
+              : "the job reads pictures but this site's data is none: its file must name folders of them as data, perhaps with data.format: images");
+    }
+    if (!data.holdsTable()) {
+      throw new TaskRefusedException(NO_TABLE);
+    }
   }
 }

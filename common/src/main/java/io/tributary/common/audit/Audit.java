@@ -12,6 +12,7 @@ import io.tributary.common.wire.Route;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
@@ -101,13 +102,26 @@ public final class Audit implements AutoCloseable {
     }
   }
 
-  /** Who gives a command on this machine, as the system says. */
+  /**
+   * Who gives a command on this machine, as the system says. Linux keeps the login through sudo,
+   * where a variable could be made up.
+   */
   public static String user() {
-    return "user "
-        + System.getProperty("user.name")
-        + Optional.ofNullable(System.getenv("SUDO_USER"))
-            .map(name -> " (sudo by " + name + ")")
+    String user =
+        "user " + ProcessHandle.current().info().user().orElse(System.getProperty("user.name"));
+    return user
+        + kernel("self/loginuid")
+            .filter(uid -> !uid.equals("4294967295"))
+            .map(uid -> " (login " + uid + ")")
             .orElse("");
+  }
+
+  private static Optional<String> kernel(String file) {
+    try (Stream<String> lines = Files.lines(Path.of("/proc", file))) {
+      return lines.findFirst();
+    } catch (IOException | UncheckedIOException e) {
+      return Optional.empty();
+    }
   }
 
   /**
@@ -278,7 +292,12 @@ public final class Audit implements AutoCloseable {
   private void copy(String at, String line) {
     if (syslog != null) {
       byte[] bytes =
-          ("<110>1 " + at + " - tributary - - - " + line.strip())
+          ("<110>1 "
+                  + at
+                  + " "
+                  + kernel("sys/kernel/hostname").orElse("-")
+                  + " tributary - - - "
+                  + line.strip())
               .getBytes(StandardCharsets.US_ASCII);
       try (DatagramSocket socket = new DatagramSocket()) {
         socket.send(new DatagramPacket(bytes, bytes.length, syslog));

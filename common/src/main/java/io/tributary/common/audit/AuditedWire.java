@@ -140,7 +140,7 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
             "bytes",
             report.getSerializedSize(),
             "metrics",
-            "held-out-loss"
+            (report.getStatisticsJson().isEmpty() ? "held-out-loss" : "statistics")
                 + (report.getAnswerCountsCount() + report.getAnswerSumsCount() > 0
                     ? " scores"
                     : ""));

@@ -271,9 +271,13 @@ final class ConfigFaults {
     return new UserErrorException(UserErrorException.Kind.USAGE, message.toString(), cause);
   }
 
-  /** That of a proxy, as {@code USER:PASSWORD@HOST}; the columns stay. */
+  /**
+   * That of a proxy, as {@code USER:PASSWORD@HOST}, or one that was wrongly written for a database;
+   * the columns stay.
+   */
   private static String withoutPassword(String text) {
-    return Pattern.compile("(?<=\\w:)(?!//)\\S{1,200}(?=@)")
+    return Pattern.compile(
+            "(?<=\\w:)(?!//)\\S{1,200}(?=@)|(?i:(?<=(password|pwd|secret|token)=|[{,\\s]\\spassword:\\s|\\{password:\\s).+)")
         .matcher(text)
         .replaceAll(password -> "*".repeat(password.group().length()));
   }

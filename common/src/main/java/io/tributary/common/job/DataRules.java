@@ -5,6 +5,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.Label;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TextModelConfig;
@@ -25,13 +26,27 @@ import java.util.regex.Pattern;
  *     Short for {@code label.classes}
  * @param features the columns that a model of tables reads
  * @param label what the model answers
+ * @param image the size of the pictures that a model reads, in place of features
+ * @param columns of which a job with {@code objective: statistics} asks
  */
 public record DataRules(
     Double heldOutShare,
     Double maskedShare,
     @JsonDeserialize(contentUsing = Word.class) List<String> classes,
     List<Feature> features,
-    Label label) {
+    Label label,
+    ImageSize image,
+    List<Statistics.Column> columns) {
+  /** Of texts or a table. */
+  public DataRules(
+      Double heldOutShare,
+      Double maskedShare,
+      List<String> classes,
+      List<Feature> features,
+      Label label) {
+    this(heldOutShare, maskedShare, classes, features, label, null, null);
+  }
+
   /** A tenth is held out. */
   public static final DataRules DEFAULT = new DataRules(null, null, null);
 
@@ -48,6 +63,32 @@ public record DataRules(
 
   /** Fills the default and checks each value by itself. */
   public DataRules {
+    if (image != null) { // pictures are a table with one column, the label
+      Checks.absent(
+          "data.features",
+          features == null || features.isEmpty() ? null : "stated",
+          "jobs without data.image");
+      Checks.required("data.label.classes", label == null ? classes : label, "data.image");
+      features = List.of();
+      label =
+          Kinds.with(
+              label == null ? new Label(null, null, null, null, null) : label, "name", "label");
+    }
+    if (columns != null) {
+      columns.forEach(column -> Checks.required("an entry of data.columns", column));
+      Checks.range("the number of data.columns", columns.size(), 1, Statistics.MAX_COLUMNS);
+      Checks.range(
+          "the number of values in data.columns",
+          columns.stream()
+              .mapToInt(column -> column.values() == null ? 0 : column.values().size())
+              .sum(),
+          0,
+          Feature.MAX_VALUES);
+      if (columns.stream().map(Statistics.Column::name).distinct().count() < columns.size()) {
+        throw new IllegalArgumentException("data.columns names a column twice: name each once");
+      }
+      columns = List.copyOf(columns);
+    }
     heldOutShare = heldOutShare == null ? 0.1 : heldOutShare;
     Checks.range(
         "data.held-out-share", heldOutShare, 0.01, features == null ? MAX_HELD_OUT_SHARE : 1);

@@ -149,17 +149,38 @@ public record JobSpec(
               + " but must have 1 to 63 of a-z 0-9 . _ - and start with a letter or digit");
     }
     seed = seed == null ? 0L : seed;
+    boolean counts = objective == Objective.STATISTICS;
+    if (counts) { // one evaluation, of a model that nobody reads
+      Checks.required(
+          "data.columns", data == null ? null : data.columns(), "objective: statistics");
+      Checks.absent("rounds", rounds == null || rounds == 0 ? null : rounds, "jobs that train");
+      Checks.absent(
+          "model",
+          model == null || model.equals(Statistics.NO_MODEL) ? null : "stated",
+          "jobs that train");
+      Checks.absent(
+          "privacy",
+          privacy == null ? null : "stated",
+          "jobs that train: statistics have neither noise nor masks");
+      rounds = 0;
+      model = Statistics.NO_MODEL;
+    } else {
+      Checks.absent(
+          "data.columns",
+          data == null || data.columns() == null ? null : "stated",
+          "objective: statistics");
+    }
     Checks.required("rounds", rounds);
     Checks.range("rounds", rounds, 0, MAX_ROUNDS);
     Checks.required("model", model);
     data = data == null ? DataRules.DEFAULT : data;
     model = model.answering(data.classes());
     ModelConfig config = model.config(data);
-    objective = Objective.of(objective, config);
+    objective = counts ? objective : Objective.of(objective, config);
     data = data.completed(objective, config);
     if (rounds > 0) {
       Checks.range("data.held-out-share", data.heldOutShare(), 0.01, DataRules.MAX_HELD_OUT_SHARE);
-    } else if (model.initialWeights() == null) {
+    } else if (model.initialWeights() == null && !counts) {
       throw new IllegalArgumentException(
           "rounds is 0 but must be 1 to "
               + MAX_ROUNDS
@@ -199,7 +220,9 @@ public record JobSpec(
           "local.batch-size for a network of this size",
           local.batchSize(),
           1,
-          MAX_ACTIVATION_VALUES / widest / (table.network().size() + 1));
+          Math.min(
+              MAX_ACTIVATION_VALUES / widest / (table.network().size() + 1),
+              MAX_ACTIVATION_VALUES / 4 / table.pictureValues()));
     }
     // Overflow and lost precision are found before anything starts, not in round 90.
     FixedPoint.forBounds(round.selectedSites(), update.maxWeight(), update.maxAbs());
@@ -365,5 +388,10 @@ public record JobSpec(
     return update.clippingNorm() == null
         ? raw.build()
         : raw.then(new L2Clip(update.clippingNorm())).build();
+  }
+
+  /** Whether it asks for statistics, and trains nothing. */
+  public boolean asksStatistics() {
+    return objective == Objective.STATISTICS;
   }
 }

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Which model: a preset, or all sizes, or a preset with some sizes and parts changed.
@@ -171,22 +172,38 @@ public record ModelSpec(
   ModelConfig config(DataRules data) {
     if (!readsTables()) {
       Checks.absent(
-          "data.features",
+          data.image() != null ? "data.image" : "data.features",
           data.features() == null ? null : "stated",
           "model.network and the presets " + String.join(", ", TableConfig.PRESETS));
       return config();
     }
     boolean mlp = network == null && preset.equals("mlp");
+    boolean cnn = network == null && preset.equals("cnn");
+    if (cnn) {
+      Checks.required("data.image", data.image(), "the preset cnn");
+    }
     requireOnly(
         mlp
             ? Set.of("initial-weights", "preset", "width", "layers")
-            : Set.of("initial-weights", network == null ? "preset" : "network"),
+            : cnn
+                ? Set.of("initial-weights", "preset", "width")
+                : Set.of("initial-weights", network == null ? "preset" : "network"),
         Kinds.parameters(this),
         "this model of tables has none: leave it out");
     List<TableConfig.Layer> hidden =
-        mlp ? TableConfig.mlp(layers == null ? 2 : layers, width == null ? 64 : width) : network;
+        mlp
+            ? TableConfig.mlp(layers == null ? 2 : layers, width == null ? 64 : width)
+            : cnn ? TableConfig.cnn(width == null ? 512 : width) : network;
+    if (mlp && data.image() != null) {
+      hidden =
+          Stream.concat(
+                  Stream.of(new TableConfig.Layer(TableConfig.Kind.FLATTEN, null, null)),
+                  hidden.stream())
+              .toList();
+    }
     TableConfig table =
-        new TableConfig(data.features(), data.label(), hidden == null ? List.of() : hidden);
+        new TableConfig(
+            data.features(), data.label(), hidden == null ? List.of() : hidden, data.image());
     String fitting = data.classNames() == null ? "linear-regression" : "logistic-regression";
     if (hidden == null && !preset.equals(fitting)) {
       throw new IllegalArgumentException(

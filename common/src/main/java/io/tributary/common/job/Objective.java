@@ -19,7 +19,9 @@ public enum Objective {
   /** Write the spans that were cut from a text (span corruption: Raffel et al., T5, 2020). */
   INFILLING,
   /** Whatever an external network learns: its sites' trainers know. */
-  CUSTOM;
+  CUSTOM,
+  /** Nothing is learned: sites count and add columns of their tables. */
+  STATISTICS;
 
   /** The one objective that a model's stack and head can learn. */
   public static Objective of(ModelConfig any) {

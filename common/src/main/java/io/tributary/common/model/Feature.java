@@ -4,8 +4,11 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.Word;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -39,6 +42,27 @@ public record Feature(
 
   /** Largest magnitude of a number: its square is still a float. */
   public static final double MAX_NUMBER = 1e15;
+
+  /** What to do about columns without a fitting scaling. */
+  public static final String SCALING_ADVICE =
+      "`tributary job new --from-statistics JOB` finds the scaling over all sites (docs/data.md)";
+
+  /** The warning for inputs whose ranges, by name, lie a hundred times apart. */
+  public static Optional<String> unscaled(Map<String, Double> ranges) {
+    List<String> names =
+        ranges.keySet().stream()
+            .filter(name -> ranges.get(name) > 0)
+            .sorted(Comparator.comparing(ranges::get))
+            .toList();
+    double times =
+        names.isEmpty() ? 1 : ranges.get(names.get(names.size() - 1)) / ranges.get(names.get(0));
+    return times < 100
+        ? Optional.empty()
+        : Optional.of(
+            "as the model sees them, %s ranges %s times as wide as %s, so it will learn badly: %s"
+                .formatted(
+                    names.get(names.size() - 1), Math.round(times), names.get(0), SCALING_ADVICE));
+  }
 
   /** What a column holds. */
   public enum Kind {
@@ -123,7 +147,9 @@ public record Feature(
       throw new IllegalArgumentException(
           of
               + "a number needs its scaling: state range: [LEAST, MOST], or mean and deviation. If"
-              + " it is no number, state its values, or of a label its classes");
+              + " it is no number, state its values, or of a label its classes"
+              + ". "
+              + SCALING_ADVICE);
     }
   }
 

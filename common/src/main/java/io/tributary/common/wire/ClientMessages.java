@@ -213,4 +213,15 @@ public final class ClientMessages {
             Consent.newBuilder().setRunId(run).setVerdict(verdict).setReason(OneLine.of(reason)))
         .build();
   }
+
+  /** The answer to a job that asks for statistics. */
+  public static Envelope statistics(TaskId task, byte[] json) {
+    return Envelope.newBuilder()
+        .setEvaluationReport(
+            EvaluationReport.newBuilder()
+                .setKey(task.toProto())
+                .setExampleCount(1)
+                .setStatisticsJson(ByteString.copyFrom(json)))
+        .build();
+  }
 }

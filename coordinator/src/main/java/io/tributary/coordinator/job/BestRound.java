@@ -81,6 +81,9 @@ public final class BestRound {
     if (completed && job.protectsRecords()) {
       return PRIVATE;
     }
+    if (latest != null && latest.heldOut().statistics() != null) {
+      return latest.heldOut().statisticsText();
+    }
     if (!completed || best == null) {
       return null;
     }

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
@@ -105,7 +106,8 @@ final class EvaluationDriver extends Phase {
           new HeldOutLoss(
               report.getLossTotal(),
               report.getExampleCount(),
-              AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList()));
+              AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList()),
+              Statistics.read(report.getStatisticsJson().toByteArray(), context.spec()));
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
       event = new EvaluationEvent.Reported(context.now(), site, loss);
     } catch (IllegalArgumentException e) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.UploadRow;
@@ -24,6 +25,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -283,6 +285,11 @@ final class RoundHistory {
         loss.exampleCount(),
         reason,
         sites,
-        stated ? answers.scores(context.spec().data(), answered) : null);
+        stated ? answers.scores(context.spec().data(), answered) : null,
+        reports.stream()
+            .map(HeldOutLoss::statistics)
+            .filter(Objects::nonNull)
+            .reduce(Statistics::plus)
+            .orElse(null));
   }
 }

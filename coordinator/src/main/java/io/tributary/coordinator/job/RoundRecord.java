@@ -2,8 +2,10 @@ package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.Statistics;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * How one attempt at a round ended: one line of {@code rounds.jsonl}, and the history of the admin
@@ -113,7 +115,33 @@ public record RoundRecord(
       long exampleCount,
       String reason,
       List<SiteLoss> sites,
-      Scores scores) {
+      Scores scores,
+      Statistics statistics) {
+    /** Of a model. */
+    public HeldOut(
+        Double loss,
+        double lossTotal,
+        long exampleCount,
+        String reason,
+        List<SiteLoss> sites,
+        Scores scores) {
+      this(loss, lossTotal, exampleCount, reason, sites, scores, null);
+    }
+
+    /** Who has answered for statistics, who has not, and what they have together. */
+    public String statisticsText() {
+      return sites.stream()
+              .map(
+                  site ->
+                      site.site()
+                          + ": "
+                          + (site.loss() != null ? "answered" : "NOT COUNTED, " + site.reason())
+                          + "\n")
+              .collect(Collectors.joining())
+          + "\n"
+          + statistics.text();
+    }
+
     /** A loss alone. */
     public HeldOut(
         Double loss, double lossTotal, long exampleCount, String reason, List<SiteLoss> sites) {

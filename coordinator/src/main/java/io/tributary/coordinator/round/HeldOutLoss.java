@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.SiteBound;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
 import java.util.List;
 
 /**
@@ -14,8 +15,10 @@ import java.util.List;
  *     example is kept
  * @param exampleCount number of predictions, at least 1
  * @param answers what the model answered, if the site has said
+ * @param statistics of a job that asks for them; else null
  */
-public record HeldOutLoss(double lossTotal, long exampleCount, AnswerSums answers) {
+public record HeldOutLoss(
+    double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
   /**
    * A higher loss only says that the model is ruined, and counts as this much. Refused, it would
    * leave the loss to whoever claims a low one.
@@ -39,7 +42,7 @@ public record HeldOutLoss(double lossTotal, long exampleCount, AnswerSums answer
 
   /** A loss alone. */
   public HeldOutLoss(double lossTotal, long exampleCount) {
-    this(lossTotal, exampleCount, AnswerSums.NONE);
+    this(lossTotal, exampleCount, AnswerSums.NONE, null);
   }
 
   /** A site's loss counts up to so many times the median site's. */

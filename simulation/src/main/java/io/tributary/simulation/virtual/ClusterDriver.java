@@ -68,6 +68,9 @@ final class ClusterDriver implements RemoteSum {
     } else if (options.data() instanceof TrainerProcesses) {
       why =
           "a cluster starts no trainer in another language: take a model of Tributary's, or --network";
+    } else if (options.data() instanceof SimulatedData.TableRows rows
+        && (rows.table().source().database() != null || rows.table().holdsPictures())) {
+      why = "a cluster reads neither a database nor pictures: give it a file with a table";
     } else if (options.job().protectsRecords()) {
       why =
           "a cluster trains a lost update again, and the secret noise of privacy.protect record"

@@ -204,9 +204,8 @@ public sealed interface SimulatedData
     private List<List<Integer>> classes(JobSpec job) {
       IntStream rows = IntStream.range(0, table.rows());
       IntFunction<Float> label;
-      if (job.modelConfig() instanceof TableConfig) {
-        TableReading reading =
-            new TableReading(table, rows, job.data().features(), job.data().label());
+      if (job.modelConfig() instanceof TableConfig model) {
+        TableReading reading = new TableReading(table, rows, model);
         if (!job.protectsRecords()) {
           var unused = reading.understood();
         }
@@ -278,7 +277,7 @@ public sealed interface SimulatedData
     private Site site(JobSpec job, int[] rows, int threads) {
       LocalTrainer trainer =
           network == null
-              ? new ModelTrainer(null, new SiteData(table, rows))
+              ? new ModelTrainer(new TrainingEngine(threads, 1), new SiteData(table, rows))
               : new NetworkTrainer(
                   network, kind, NumericTable.of(table, rows, numbers(job)), threads);
       return new Site(rows.length, engine -> trainer);

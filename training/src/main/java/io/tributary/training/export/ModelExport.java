@@ -29,7 +29,9 @@ public final class ModelExport {
     /** One file for llama.cpp and what is built on it. */
     GGUF,
     /** DL4J's own zip of a network. */
-    DL4J
+    DL4J,
+    /** A model of tables or pictures. */
+    ONNX
   }
 
   private final ModelConfig config;
@@ -55,6 +57,7 @@ public final class ModelExport {
         switch (format) {
           case SAFETENSORS -> HuggingFaceDirectory.plan(plain, type, tokenizer);
           case GGUF -> GgufModel.plan(name, plain, type, tokenizer);
+          case ONNX -> new OnnxModel(plain, type);
           case DL4J -> Dl4jArchive.plan(plain, type);
         };
     return new ModelExport(config, plan);

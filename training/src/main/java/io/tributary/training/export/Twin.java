@@ -51,7 +51,7 @@ enum Twin {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           config instanceof TableConfig
-              ? "the model reads tables and has no twin: `tributary predict` uses it as it is"
+              ? "the model reads tables and has no twin: `tributary predict` uses it as it is, and --format onnx writes it"
               : config instanceof ExternalConfig
                   ? "the model is an external network, which only the programs of its sites know"
                   : "the model is recurrent, and the twins are transformers: use --format dl4j");

@@ -14,6 +14,7 @@ import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
@@ -21,11 +22,14 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * Trains, evaluates and asks a model of tables; loads no maths library. The loss is the
- * cross-entropy of classes, or the squared error of a scaled number. Results have the same bits on
- * every machine. Confined to one thread.
+ * Trains, evaluates and asks a model of tables or pictures. The loss is the cross-entropy of
+ * classes, or the squared error of a scaled number. Without a convolution it loads no maths
+ * library, needs no closing, and gives the same bits on every machine. Confined to one thread.
  */
-public final class TableEngine {
+public final class TableEngine implements AutoCloseable {
+  /** Values of the pictures that are evaluated at once, in all layers. */
+  private static final int EVALUATED_VALUES = 1 << 21;
+
   /** Rows between two reports of an evaluation's progress. */
   private static final int REPORTED_ROWS = 1_024;
 
@@ -34,16 +38,29 @@ public final class TableEngine {
   private final List<String> classes;
   private final int labelAt;
   private final double[] answer;
-  private final TableNetwork answering;
+  private final List<TableNetwork> networks = new ArrayList<>();
+  private TableNetwork answering; // made for the first prediction
 
   /** An engine for a model, whose weights stay as they are. */
   public TableEngine(TableConfig config, float[] weights) {
     this.config = config;
     this.weights = weights;
     this.classes = config.label().classes();
-    this.labelAt = config.features().size();
+    this.labelAt = config.inputs();
     this.answer = new double[classes == null ? 1 : classes.size()];
-    this.answering = new TableNetwork(config, weights, 1, null);
+  }
+
+  private TableNetwork network(float[] parameters, int batch, RandomGenerator dropout) {
+    TableNetwork network = new TableNetwork(config, parameters, batch, dropout);
+    if (config.convolves()) {
+      networks.add(network);
+    }
+    return network;
+  }
+
+  @Override
+  public void close() {
+    networks.forEach(TableNetwork::free);
   }
 
   /**
@@ -61,8 +78,7 @@ public final class TableEngine {
       TrainingProgress progress) {
     float[] parameters = weights.clone();
     int size = local.batchSize();
-    TableNetwork network =
-        new TableNetwork(config, parameters, size, new CounterRandom(seed, "dropout"));
+    TableNetwork network = network(parameters, size, new CounterRandom(seed, "dropout"));
     ParameterUpdate update = new ParameterUpdate(config.layout(), local, learningRate, weights);
     CounterRandom random = new CounterRandom(seed, "row order");
     int[] order = IntStream.range(0, rows.count()).toArray();
@@ -101,7 +117,7 @@ public final class TableEngine {
    */
   public RecordModel byRecord(ScaledRows rows, Map<String, Double> classWeights) {
     float[] parameters = weights.clone();
-    TableNetwork network = new TableNetwork(config, parameters, 1, null);
+    TableNetwork network = network(parameters, 1, null);
     float[][] one = new float[1][labelAt + 1];
     double greatest =
         classWeights == null
@@ -219,16 +235,29 @@ public final class TableEngine {
    * @param progress is told how many are done; may leave by exception
    */
   public Evaluation evaluate(ScaledRows rows, LongConsumer progress) {
-    float[][] row = new float[1][labelAt + 1];
+    int size =
+        config.convolves()
+            ? (int) Math.max(1, Math.min(32, EVALUATED_VALUES / config.pictureValues()))
+            : 1;
+    TableNetwork network = network(weights, size, null);
+    float[][] batch = new float[size][labelAt + 1];
+    float[][] outputs = null;
     AnswerSums.Counter counter = new AnswerSums.Counter(answer.length);
     double loss = 0;
     double labels = 0;
     double squares = 0;
     long right = 0;
     for (int r = 1; r <= rows.count(); r++) {
-      rows.source().read(r - 1, row[0]);
-      float label = row[0][labelAt];
-      loss += loss(answering.forward(row, 1)[0], label);
+      int at = (r - 1) % size;
+      if (at == 0) {
+        int n = Math.min(size, rows.count() - r + 1);
+        for (int i = 0; i < n; i++) {
+          rows.source().read(r - 1 + i, batch[i]);
+        }
+        outputs = network.forward(batch, n);
+      }
+      float label = batch[at][labelAt];
+      loss += loss(outputs[at], label);
       if (classes == null) {
         labels += label;
         squares += (double) label * label;
@@ -236,7 +265,7 @@ public final class TableEngine {
         counter.add((int) label, answer);
         right += AnswerSums.mostProbable(answer) == (int) label ? 1 : 0;
       }
-      if (r % REPORTED_ROWS == 0 || r == rows.count()) {
+      if (r % (config.image() == null ? REPORTED_ROWS : size) == 0 || r == rows.count()) {
         progress.accept(r);
       }
     }
@@ -254,6 +283,7 @@ public final class TableEngine {
 
   /** The probability of each class for a row, or its one number in the label's unit. */
   public double[] predict(float[] row) {
+    answering = answering == null ? network(weights, 1, null) : answering;
     double unused = loss(answering.forward(new float[][] {row}, 1)[0], 0);
     if (classes != null) {
       return answer.clone();

@@ -1,16 +1,20 @@
 package io.tributary.training.table;
 
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.privacy.NoisySum;
+import io.tributary.training.samediff.NativeLayer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
- * Forward and backward pass of a model of tables, in plain Java. Parameters and gradient are flat
- * vectors in the order of {@link TableConfig#layout}. Confined to one thread.
+ * Forward and backward pass of a model of tables, in plain Java; of one with convolutions, its
+ * large layers by the maths library. Parameters and gradient are flat vectors in the order of
+ * {@link TableConfig#layout}. Confined to one thread.
  *
  * <p>Every row of a matrix is an array of its own, because the JIT uses vector instructions only in
  * loops whose arrays all have the same index.
@@ -39,14 +43,29 @@ final class TableNetwork {
     this.gradient = new float[parameters.length];
     this.batch = batch;
     this.dropout = dropout;
+    ImageSize picture = config.image();
     stages.add(new Inputs(config));
     for (TableConfig.Layer layer : config.network()) {
+      int width = last().width;
       switch (layer.kind()) {
-        case DENSE -> stages.add(new Dense(last().width, layer.width()));
-        case LAYER_NORM -> stages.add(new Norm(last().width));
-        case DROPOUT, RELU, TANH, SIGMOID -> stages.add(new Pointwise(last().width, layer));
-        case EMBEDDING -> {} // part of the inputs
+        case DENSE ->
+            stages.add(
+                config.convolves() && batch > 1
+                    ? new Native(
+                        new NativeLayer(batch, width, layer.width()), layer.width(), layer.width())
+                    : new Dense(width, layer.width()));
+        case CONVOLUTION ->
+            stages.add(
+                new Native(
+                    new NativeLayer(batch, picture, layer.size(), layer.width()),
+                    layer.after(picture).values(),
+                    layer.width()));
+        case POOLING -> stages.add(new Pooling(picture, layer.after(picture), layer.size()));
+        case LAYER_NORM -> stages.add(new Norm(width));
+        case DROPOUT, RELU, TANH, SIGMOID -> stages.add(new Pointwise(width, layer));
+        case EMBEDDING, FLATTEN -> {} // part of the inputs; a picture lies in a row anyway
       }
+      picture = layer.after(picture);
     }
     stages.add(new Dense(last().width, config.outputs()));
     reload();
@@ -59,6 +78,13 @@ final class TableNetwork {
   private int take(int count) {
     taken += count;
     return taken - count;
+  }
+
+  /** Frees what the maths library holds. */
+  void free() {
+    stages.stream()
+        .filter(Native.class::isInstance)
+        .forEach(stage -> ((Native) stage).layer.close());
   }
 
   /** The parameters have changed. */
@@ -162,7 +188,10 @@ final class TableNetwork {
     private final int end;
 
     Inputs(TableConfig config) {
-      super(config.features().stream().mapToInt(config::width).sum());
+      super(
+          config.image() != null
+              ? config.inputs()
+              : config.features().stream().mapToInt(config::width).sum());
       embedding = config.embeddingWidth();
       places = new int[config.features().size()];
       tables = new int[places.length];
@@ -180,7 +209,11 @@ final class TableNetwork {
       for (int r = 0; r < n; r++) {
         float[] in = x[r];
         float[] out = y[r];
-        Arrays.fill(out, 0);
+        if (places.length == 0) {
+          System.arraycopy(in, 0, out, 0, width); // a picture
+        } else {
+          Arrays.fill(out, 0);
+        }
         for (int f = 0; f < places.length; f++) {
           if (tables[f] == NUMBER) {
             out[places[f]] = in[f];
@@ -346,6 +379,121 @@ final class TableNetwork {
       sum += p[i] * q[i];
     }
     return sum;
+  }
+
+  /** A layer of the maths library, and a bias for each channel. */
+  private final class Native extends Stage {
+    private final NativeLayer layer;
+    private final int channels;
+    private final int bias;
+    private final float[] row; // the bias of each value, or the sum of the rows' gradients
+
+    Native(NativeLayer layer, int width, int channels) {
+      super(width);
+      this.layer = layer;
+      this.channels = channels;
+      bias = take(layer.weights() + channels) + layer.weights();
+      row = new float[width];
+    }
+
+    @Override
+    void reload() {
+      layer.load(parameters, first);
+    }
+
+    @Override
+    void forward(int n) {
+      layer.forward(x, y);
+      for (int at = 0; at < width; at += channels) {
+        System.arraycopy(parameters, bias, row, at, channels);
+      }
+      for (int r = 0; r < n; r++) {
+        add(y[r], row);
+      }
+    }
+
+    @Override
+    void backward(int n, float[][] dx) {
+      Arrays.fill(row, 0);
+      for (int r = 0; r < batch; r++) {
+        if (r < n) {
+          add(row, dy[r]);
+        } else {
+          Arrays.fill(dy[r], 0);
+        }
+      }
+      layer.backward(dy, dx, gradient, first);
+      Arrays.fill(gradient, bias, bias + channels, 0);
+      for (int at = 0; at < width; at += channels) {
+        for (int c = 0; c < channels; c++) {
+          gradient[bias + c] += row[at + c];
+        }
+      }
+    }
+  }
+
+  private static void add(float[] into, float[] values) {
+    for (int i = 0; i < into.length; i++) {
+      into[i] += values[i];
+    }
+  }
+
+  /** The largest value of each square; of equal ones the first gets the gradient. */
+  private final class Pooling extends Stage {
+    private final int[] corners;
+    private final int[] offsets;
+    private final int[][] chosen;
+
+    Pooling(ImageSize from, ImageSize to, int side) {
+      super(to.values());
+      int channels = from.channels();
+      corners =
+          IntStream.range(0, width)
+              .map(
+                  i ->
+                      (i / channels / to.width() * from.width() + i / channels % to.width())
+                              * side
+                              * channels
+                          + i % channels)
+              .toArray();
+      offsets =
+          IntStream.range(0, side * side)
+              .map(k -> (k / side * from.width() + k % side) * channels)
+              .toArray();
+      chosen = new int[batch][width];
+    }
+
+    @Override
+    void forward(int n) {
+      for (int r = 0; r < n; r++) {
+        float[] in = x[r];
+        int[] best = chosen[r];
+        System.arraycopy(corners, 0, best, 0, width);
+        for (int k = 1; k < offsets.length; k++) {
+          int offset = offsets[k];
+          for (int i = 0; i < best.length; i++) {
+            int other = corners[i] + offset;
+            best[i] +=
+                (other - best[i])
+                    & (Float.floatToRawIntBits(in[best[i]] - in[other])
+                        >> 31); // no branch to guess
+          }
+        }
+        for (int i = 0; i < best.length; i++) {
+          y[r][i] = in[best[i]];
+        }
+      }
+    }
+
+    @Override
+    void backward(int n, float[][] dx) {
+      for (int r = 0; r < n; r++) {
+        Arrays.fill(dx[r], 0);
+        for (int i = 0; i < width; i++) {
+          dx[r][chosen[r][i]] = dy[r][i];
+        }
+      }
+    }
   }
 
   /** Ba, Kiros and Hinton, "Layer normalization", 2016. */

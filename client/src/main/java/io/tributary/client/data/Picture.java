@@ -1,0 +1,81 @@
+package io.tributary.client.data;
+
+import io.tributary.common.model.ImageSize;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.function.IntToDoubleFunction;
+
+/**
+ * The pixels of one picture, and nothing else of its file: a byte for each value, or two with the
+ * high one first.
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record Picture(ImageSize size, byte[] bytes) {
+  /** Rounds values from 0 to 1 to 8 or 16 bits. */
+  static Picture of(ImageSize size, boolean deep, IntToDoubleFunction value) {
+    ByteBuffer bytes = ByteBuffer.allocate(size.values() * (deep ? 2 : 1));
+    for (int i = 0; bytes.hasRemaining(); i++) {
+      long level =
+          Math.round(Math.max(0, Math.min(1, value.applyAsDouble(i))) * (deep ? 0xffff : 0xff));
+      if (deep) {
+        bytes.put((byte) (level >> 8));
+      }
+      bytes.put((byte) level);
+    }
+    return new Picture(size, bytes.array());
+  }
+
+  private float at(int i) {
+    return bytes.length == size.values()
+        ? (bytes[i] & 0xff) / 255f
+        : ((bytes[2 * i] & 0xff) << 8 | (bytes[2 * i + 1] & 0xff)) / 65_535f;
+  }
+
+  /** Why a model of that size cannot read it, if so. */
+  public Optional<String> misfit(ImageSize wanted) {
+    return size.width().equals(wanted.width()) && size.height().equals(wanted.height())
+        ? Optional.empty()
+        : Optional.of(
+            "it has %s pixels but the model reads %s: state data.resize: {width: %d, height: %d} in the site's file, or take it out"
+                .formatted(size, wanted, wanted.width(), wanted.height()));
+  }
+
+  /** Writes its values, from 0 for black to 1; colour becomes grey as in ITU-R 601. */
+  public void read(int channels, float[] into) {
+    int own = size.channels();
+    for (int i = 0, end = size.values() / own * channels; i < end; i++) {
+      into[i] =
+          channels == own
+              ? at(i)
+              : own == 1
+                  ? at(i / channels)
+                  : 0.299f * at(3 * i) + 0.587f * at(3 * i + 1) + 0.114f * at(3 * i + 2);
+    }
+  }
+
+  /** Each new pixel is the mean of those that it touches. */
+  Picture resized(ImageSize to) {
+    int channels = size.channels();
+    return to == null || misfit(to).isEmpty()
+        ? this
+        : of(
+            new ImageSize(to.width(), to.height(), channels),
+            bytes.length > size.values(),
+            i -> {
+              int column = i / channels % to.width();
+              int row = i / channels / to.width();
+              double sum = 0;
+              int count = 0;
+              for (int y = row * size.height() / to.height();
+                  y * to.height() < (row + 1) * size.height();
+                  y++) {
+                for (int x = column * size.width() / to.width();
+                    x * to.width() < (column + 1) * size.width();
+                    x++, count++) {
+                  sum += at((y * size.width() + x) * channels + i % channels);
+                }
+              }
+              return sum / count;
+            });
+  }
+}

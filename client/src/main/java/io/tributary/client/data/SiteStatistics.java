@@ -1,0 +1,324 @@
+package io.tributary.client.data;
+
+import io.tributary.client.train.EvaluationTask;
+import io.tributary.client.train.LocalEvaluation;
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.TaskControl;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.TrainingTask;
+import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
+import io.tributary.common.model.Feature;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.wire.SiteCheck;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.DoubleFunction;
+import java.util.function.DoublePredicate;
+import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers {@code objective: statistics} without any count below the least cell. The site chooses
+ * the cells, not the job. Each column's answer is on disk before it leaves, and is repeated
+ * whatever becomes of the table: two answers that differ by one patient show that patient.
+ */
+public final class SiteStatistics implements LocalTrainer {
+  private static final Logger LOG = LoggerFactory.getLogger(SiteStatistics.class);
+  private static final int DECIMALS = 15;
+
+  /** With so few different values left, count, sum and squares tell how often each occurs. */
+  private static final int SOLVABLE = 3;
+
+  private record Kept(Statistics.Summary answer, String checksum) {
+    static Kept of(Statistics.Summary answer) {
+      return new Kept(answer, Sha256.hex(ConfigReader.toCanonicalJson(answer)));
+    }
+  }
+
+  private final DataSource source;
+  private final Path directory;
+  private final int least;
+  private final Clock clock;
+
+  /** Reads nothing yet; the source is null at a site without data. */
+  public SiteStatistics(DataSource source, Path home, int leastCell, Clock clock) {
+    this.source = source;
+    this.directory = home.resolve("statistics");
+    this.least = leastCell;
+    this.clock = clock;
+  }
+
+  @Override
+  public LocalPlan plan(JobSpec job) {
+    if (source == null || !source.holdsTable()) {
+      throw new TaskRefusedException("statistics are of tables, and this site's data is none");
+    }
+    return new LocalPlan(1, 1, 1);
+  }
+
+  @Override
+  public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+    policy.accept(plan(job));
+    return new SiteCheck(null, null);
+  }
+
+  @Override
+  public LocalUpdate train(TrainingTask task, TaskControl control) {
+    throw new TaskRefusedException("statistics train nothing");
+  }
+
+  @Override
+  public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
+    try {
+      return new LocalEvaluation(
+          0, 1, AnswerSums.NONE, answer(task.job(), true, () -> control.progress(0, 0)));
+    } catch (UserErrorException e) {
+      LOG.error("job={} {}", task.job().name(), e.getMessage());
+      throw new TaskRefusedException(
+          "this site cannot read its table or keep its answer: its log says why", e);
+    }
+  }
+
+  /** What would leave; only an answer that leaves is kept. */
+  public Statistics answer(JobSpec job, boolean leaves, Runnable alive) {
+    var unusedThere = plan(job);
+    Table table = null;
+    Map<Path, Kept> fresh = new HashMap<>();
+    List<Statistics.Summary> columns = new ArrayList<>();
+    try {
+      for (Statistics.Column asked : job.data().columns()) {
+        alive.run();
+        // A job can reach a column by the site's name for it too: it is the same column.
+        DataSource.Column here = source.column(asked.name(), false);
+        Path file =
+            directory.resolve(Sha256.hex(here.name().getBytes(StandardCharsets.UTF_8)) + ".json");
+        Kept kept =
+            Files.notExists(file)
+                ? fresh.get(file)
+                : ConfigReader.readJson(
+                    BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES),
+                    Kept.class,
+                    file.toString());
+        if (kept == null) {
+          table = table == null ? Table.ofPersons(source, DataLimits.standard()) : table;
+          kept = Kept.of(summary(table, asked, here));
+          fresh.put(file, kept);
+        }
+        if (kept.answer() == null || !kept.equals(Kept.of(kept.answer()))) {
+          throw new IOException(file + " is damaged");
+        }
+        columns.add(named(kept.answer(), asked));
+      }
+      for (Path file : leaves ? fresh.keySet() : Set.<Path>of()) {
+        DurableFiles.createOwnerOnlyDirectories(directory);
+        DurableFiles.syncDirectory(directory.getParent());
+        DurableFiles.writeOwnerOnly(file, ConfigReader.toCanonicalJson(fresh.get(file)));
+      }
+    } catch (IOException e) {
+      throw Rows.failed(
+          "the answers in %s cannot be used (%s): restore them, or check the disk"
+              .formatted(directory, e),
+          e);
+    }
+    return new Statistics(columns);
+  }
+
+  /** Of a category, only the cells that the job names. */
+  private static Statistics.Summary named(Statistics.Summary kept, Statistics.Column asked) {
+    if (!kept.name().equals(asked.name()) || (kept.width() == null) == (asked.values() == null)) {
+      throw new TaskRefusedException(
+          "this site has answered for %s before, as the %s %s, and gives no second answer: ask the same"
+              .formatted(asked.name(), kept.width() == null ? "category" : "number", kept.name()));
+    }
+    return asked.values() == null
+        ? kept
+        : Kinds.with(
+            kept,
+            "cells",
+            asked.values().stream()
+                .filter(value -> kept.cells().containsKey(Table.key(value)))
+                .collect(
+                    Collectors.toMap(value -> value, value -> kept.cells().get(Table.key(value)))));
+  }
+
+  private Statistics.Summary summary(Table table, Statistics.Column asked, DataSource.Column here) {
+    if (Collections.frequency(table.names(), here.name()) != 1) {
+      throw new TaskRefusedException(
+          "this site's table has no column for "
+              + asked.name()
+              + ": data.columns in the site's file says what it is called there");
+    }
+    if (table.rows() < least) {
+      throw new TaskRefusedException("this site has fewer records than its least cell of " + least);
+    }
+    List<String> words = new ArrayList<>();
+    double[] values =
+        thinned(
+            asked.values() == null ? numbers(table, asked.name()) : categories(table, here, words),
+            table.rows());
+    BigDecimal sum = BigDecimal.ZERO;
+    BigDecimal squares = BigDecimal.ZERO;
+    for (double value : values) {
+      BigDecimal exact = decimal(value);
+      sum = sum.add(exact);
+      squares = squares.add(exact.pow(2));
+    }
+    BigDecimal width = asked.values() == null ? width(values) : null;
+    DoubleFunction<String> cell =
+        value -> width == null ? words.get((int) value) : Statistics.bar(decimal(value), width);
+    Map<String, Long> cells =
+        shown(
+            DoubleStream.of(values)
+                .mapToObj(cell)
+                .collect(Collectors.groupingBy(key -> key, TreeMap::new, Collectors.counting())),
+            width == null ? Feature.MAX_VALUES : Statistics.MAX_BARS);
+    boolean sums =
+        width != null
+            && !tellsOfFew(values, value -> true)
+            && !tellsOfFew(values, value -> !cells.containsKey(cell.apply(value)));
+    return new Statistics.Summary(
+        asked.name(),
+        LocalDate.now(clock).toString(),
+        values.length,
+        table.rows() - values.length,
+        cells,
+        width == null ? null : cells.isEmpty() ? "1" : Statistics.plain(width),
+        sums ? values.length : 0,
+        sums ? Statistics.plain(sum) : "0",
+        sums ? Statistics.plain(squares) : "0",
+        null,
+        null);
+  }
+
+  /** As it was written, if that had at most six digits. */
+  private static BigDecimal decimal(double value) {
+    return new BigDecimal(Float.toString((float) value)).setScale(DECIMALS, RoundingMode.HALF_EVEN);
+  }
+
+  private static DoubleStream numbers(Table table, String name) {
+    TableReading reading =
+        new TableReading(
+            table,
+            IntStream.range(0, table.rows()),
+            List.of(new Feature(name, null, null, null, null, Feature.Scale.SITE, null, null)),
+            null);
+    if (reading.check().refusal() != null) {
+      reading.problems().forEach(problem -> LOG.warn("{}", OneLine.of(problem.toString())));
+      throw new TaskRefusedException(
+          "not all cells of %s are numbers at this site: of a category, the job names the values"
+              .formatted(name));
+    }
+    float[] cell = new float[1];
+    return IntStream.of(reading.usable())
+        .mapToDouble(
+            row -> {
+              reading.read(row, cell);
+              return cell[0];
+            });
+  }
+
+  /** The places of the values among the words. */
+  private static DoubleStream categories(Table table, DataSource.Column here, List<String> words) {
+    int column = table.names().indexOf(here.name());
+    if (!table.columns().get(column).complete()) {
+      throw new TaskRefusedException(
+          "a column that the job takes for a category has thousands of values at this site, or long texts");
+    }
+    Map<String, String> renamed = new HashMap<>();
+    here.values().forEach((own, name) -> renamed.put(Table.key(own), name));
+    List<String> meant =
+        table.columns().get(column).words().stream()
+            .map(word -> renamed.getOrDefault(Table.key(word), word))
+            .map(word -> Table.isGap(word) || here.gaps().contains(word) ? null : Table.key(word))
+            .toList();
+    meant.stream().filter(Objects::nonNull).distinct().sorted().forEach(words::add);
+    int[] places = meant.stream().mapToInt(words::indexOf).toArray();
+    return IntStream.range(0, table.rows())
+        .map(row -> places[Table.wordOf(table.cells(row)[column])])
+        .filter(place -> place >= 0)
+        .asDoubleStream();
+  }
+
+  /**
+   * Gaps are a cell too: too few are made up to the least cell, by values from all over the range.
+   * Too few values all become gaps.
+   */
+  private double[] thinned(DoubleStream given, int rows) {
+    double[] sorted = given.sorted().toArray();
+    int kept = sorted.length == rows ? rows : Math.min(sorted.length, rows - least);
+    return IntStream.range(0, kept < least ? 0 : kept)
+        .mapToDouble(i -> sorted[(int) ((2L * i + 1) * sorted.length / (2L * kept))])
+        .toArray();
+  }
+
+  /** At most the distance of the quartiles, which no single record decides. */
+  private static BigDecimal width(double[] sorted) {
+    double spread =
+        sorted.length == 0 ? 0 : sorted[(int) (3L * sorted.length / 4)] - sorted[sorted.length / 4];
+    double wanted = spread == 0 ? 1 : Math.max(spread, 1e-14);
+    BigDecimal power = BigDecimal.ONE.scaleByPowerOfTen((int) Math.floor(Math.log10(wanted)));
+    return 5 * power.doubleValue() <= wanted ? power.multiply(BigDecimal.valueOf(5)) : power;
+  }
+
+  /**
+   * Hides small cells; and then the next, for the rest of the count would be a small cell again.
+   */
+  private Map<String, Long> shown(Map<String, Long> cells, int most) {
+    long hidden = 0;
+    for (String cell : cells.keySet().stream().sorted(Comparator.comparing(cells::get)).toList()) {
+      if (cells.get(cell) < least || (hidden > 0 && hidden < least) || cells.size() > most) {
+        hidden += cells.remove(cell);
+      }
+    }
+    return cells;
+  }
+
+  /**
+   * Whether the sums of some values would tell of few records: of a rare value among very few, or
+   * of the few that are not like all others.
+   */
+  private boolean tellsOfFew(double[] sorted, DoublePredicate among) {
+    LongSummaryStatistics runs = new LongSummaryStatistics();
+    for (int from = 0, to = 1; from < sorted.length; to++) {
+      if (to == sorted.length || sorted[to] != sorted[from]) {
+        if (among.test(sorted[from])) {
+          runs.accept(to - from);
+        }
+        from = to;
+      }
+    }
+    return runs.getCount() > 1
+        && ((runs.getCount() <= SOLVABLE && runs.getMin() < least)
+            || sorted.length - runs.getMax() < least);
+  }
+}

@@ -1,0 +1,108 @@
+package io.tributary.client.data;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
+import io.tributary.common.random.CounterRandom;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SiteStatisticsTest {
+  @TempDir Path directory;
+
+  private static JobSpec job(String columns) {
+    return JobSpec.fromYaml(
+        "{name: s, objective: statistics, round: {cohort: 1}, data: {columns: [" + columns + "]}}");
+  }
+
+  private Statistics answer(String rows, String columns, String person, boolean leaves)
+      throws IOException {
+    DataSource source =
+        DataSource.of(Files.writeString(directory.resolve("t.csv"), "p,x\n" + rows).toString());
+    return new SiteStatistics(
+            Kinds.with(source, "person", person), directory, 10, Clock.systemUTC())
+        .answer(job(columns), leaves, () -> {});
+  }
+
+  @Test
+  void noCountAndNoDifferenceOfCountsIsSmall() throws IOException {
+    CounterRandom random = new CounterRandom(1, 0);
+    long shown = 0;
+    for (int table = 0; table < 100; table++) {
+      int rows = 10 + random.nextInt(200);
+      String text =
+          IntStream.range(0, rows)
+              .mapToObj(
+                  row ->
+                      "p,"
+                          + (random.nextInt(30) == 0 ? "" : Math.round(random.nextGaussian()))
+                          + "\n")
+              .collect(Collectors.joining());
+      for (String column :
+          List.of("x", "{name: x, values: [-2, -1, 0, 1, 2, 3]}", "{name: x, values: [0, 2]}")) {
+        Statistics.Summary x = answer(text, column, null, false).columns().get(0);
+        assertThat(x.count() + x.gaps()).isEqualTo(rows);
+        assertThat(
+                Stream.concat(
+                    x.cells().values().stream(), Stream.of(x.count(), x.gaps(), x.hidden())))
+            .allMatch(count -> count == 0 || count >= 10);
+        shown += x.cells().size();
+      }
+    }
+    assertThat(shown).isGreaterThan(300);
+  }
+
+  @Test
+  void noMeanTellsOfThreeOnesAndNoSecondKindOfQuestionIsAnswered() throws IOException {
+    assertThat(
+            answer("p,0\n".repeat(90) + "p,1\n".repeat(10), "x", null, false)
+                .columns()
+                .get(0)
+                .mean())
+        .isEqualTo(0.1);
+    String rare = "p,0\n".repeat(97) + "p,1\n".repeat(3);
+    Statistics.Summary x = answer(rare, "x", null, true).columns().get(0);
+    assertThat(x.sum()).isEqualTo("0");
+    assertThat(x.hidden()).isEqualTo(100);
+    assertThatThrownBy(() -> answer(rare, "{name: x, values: [0, 1]}", null, true))
+        .hasMessageContaining("no second answer");
+  }
+
+  @Test
+  void manyRowsOfOnePersonAreOneRecord() {
+    assertThatThrownBy(() -> answer("p,1\n".repeat(50), "x", "p", false))
+        .hasMessageContaining("fewer records");
+  }
+
+  @Test
+  void anAnswerThatIsNoneToTheJobIsRefused() throws IOException {
+    Statistics good = answer("p,0.1\n".repeat(30), "x", null, false);
+    String json = new String(ConfigReader.toCanonicalJson(good), UTF_8);
+    assertThat(Statistics.read(json.getBytes(UTF_8), job("x")).plus(good).columns().get(0).sum())
+        .isEqualTo("6");
+    for (String bad :
+        List.of(
+            "",
+            "{}",
+            json.replace("\"3\"", "\"1e999999999\""),
+            json.replace("\"x\"", "\"y\""),
+            json.replace("\"count\":30", "\"count\":29"),
+            json.replace("\"1\"", "\"0\""))) {
+      assertThatThrownBy(() -> Statistics.read(bad.getBytes(UTF_8), job("x")))
+          .isInstanceOf(IllegalArgumentException.class);
+    }
+  }
+}

@@ -1,0 +1,10 @@
+# McMahan's CNN on the MNIST digits: docs/data.md has the command.
+name: digits
+rounds: 6
+data:
+  image: {width: 28, height: 28}
+  label: {classes: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]}
+  held-out-share: 0.02
+model: {preset: cnn}
+local: {optimizer: sgd, learning-rate: 0.1, weight-decay: 0, batch-size: 10, steps: 100}
+round: {cohort: 10}
