@@ -6,5 +6,5 @@ data:
   label: {classes: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]}
   held-out-share: 0.02
 model: {preset: cnn}
-local: {optimizer: sgd, learning-rate: 0.1, weight-decay: 0, batch-size: 10, steps: 100}
+local: {learning-rate: 0.001, batch-size: 32, steps: 40}
 round: {cohort: 10}

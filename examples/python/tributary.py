@@ -949,7 +949,9 @@ class _Simulation:
         if summary["outcome"] != "completed":
             raise Error(f"the job failed: {'sites refused' + refusals if refusals else summary.get('reason')}")
         if summary["rounds"] and summary["modelDigest"] == self.records[0]["modelDigest"]:
-            warnings.warn("training has not changed the model: does train() change the one that it is given?", stacklevel=4)
+            warnings.warn(
+                "training has not changed the model: does train() change the one that it is given?", stacklevel=4
+            )
         if self.resumed:
             print(f"Rounds that {self.out} held already were not trained again.", file=sys.stderr)
         for warning in re.findall(r"(?m)^(?:warning: |\S+ WARN +Simulation )(.*)", errors):
@@ -1020,9 +1022,7 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
                 if (
                     shutil.disk_usage("/dev/shm").free > 16 * _MOST_SHARED_BYTES
                 ):  # nothing is kept, so no disk is waited for
-                    simulation.out = Path(
-                        undo.enter_context(_scratch("/dev/shm"))
-                    )
+                    simulation.out = Path(undo.enter_context(_scratch("/dev/shm")))
             options["initial_weights"] = Path(scratch, "first")
             first = model.save(options["initial_weights"], digest.hexdigest())
             block = {"external": model.layout(digest.hexdigest()), "initial-weights": first}

@@ -46,7 +46,15 @@ for number, function in enumerate(["LINEAR", "LINEAR_EXACT", "SIGMOID"] * 2):
     dicom(f"made-{number}.dcm", data)
 
 colours = Image.fromarray(random.integers(0, 256, (5, 7, 3), "u1"))
-for mode, ending in ("L", "png"), ("LA", "png"), ("RGB", "png"), ("RGBA", "png"), ("P", "png"), ("L", "jpg"), ("RGB", "jpg"):
+for mode, ending in (
+    ("L", "png"),
+    ("LA", "png"),
+    ("RGB", "png"),
+    ("RGBA", "png"),
+    ("P", "png"),
+    ("L", "jpg"),
+    ("RGB", "jpg"),
+):
     name = f"{mode}.{ending}"
     colours.convert(mode).save(out / "pictures" / name, subsampling=0)
     read = Image.open(out / "pictures" / name).convert("L" if "L" in mode else "RGB")

@@ -126,7 +126,9 @@ final class CoordinatorCommand extends Noun {
               return;
             }
             print(text, summary.get());
-            NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
+            if (!spelled.orElseThrow().asksStatistics()) {
+              NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
+            }
           });
       return summary.get().isCompleted() ? 0 : UserErrorException.Kind.FAILED.exitCode();
     }

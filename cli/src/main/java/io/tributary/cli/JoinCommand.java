@@ -288,6 +288,8 @@ final class JoinCommand extends Verb {
                     encoding,
                     null,
                     decimalComma,
+                    null,
+                    null,
                     null),
                 null,
                 null,

@@ -157,7 +157,7 @@ final class PredictCommand extends Verb {
               out,
               unanswered == 0 ? "" : "; the column note says why not all");
     }
-    return 0;
+    return unanswered == rows ? UserErrorException.Kind.FAILED.exitCode() : 0;
   }
 
   private void answerPictures(TableConfig config, float[] weights) throws IOException {
@@ -181,7 +181,7 @@ final class PredictCommand extends Verb {
                     print.accept(
                         new String[] {file.toString(), Integer.toString(place)},
                         misfit
-                            .map(why -> new Answer(null, "", why + "; --config names that file"))
+                            .map(why -> new Answer(null, "", why))
                             .orElseGet(() -> new Answer(engine.predict(row), "", "")));
                     shown.at("answers picture", rows, Math.max(rows, files));
                   }));

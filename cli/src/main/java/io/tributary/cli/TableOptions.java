@@ -9,6 +9,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TextEncoding;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.model.ImageSize;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,6 +33,12 @@ final class TableOptions {
       names = "--encoding",
       description = "Of the table: ${COMPLETION-CANDIDATES}. Default: utf-8.")
   private TextEncoding encoding;
+
+  @Option(
+      names = "--resize",
+      paramLabel = "WIDTHxHEIGHT",
+      description = "Bring every picture to this size.")
+  private String resize;
 
   /** A file or a directory: JSON Lines, a query or pictures by their endings, else CSV. */
   DataSource source(Path path) {
@@ -59,6 +66,17 @@ final class TableOptions {
     }
     if (keys.get("format") != DataFormat.CSV) {
       keys.keySet().removeAll(Set.of("delimiter", "header"));
+    }
+    if (resize != null) {
+      Usage.require(
+          resize.matches("\\d{1,5}x\\d{1,5}"),
+          "--resize is " + resize + " but must be like 128x96");
+      String[] sides = resize.split("x", -1);
+      keys.put(
+          "resize",
+          Usage.checked(
+              () -> new ImageSize(Integer.valueOf(sides[0]), Integer.valueOf(sides[1]), null)));
+      keys.put("format", DataFormat.IMAGES);
     }
     if (decimalComma) {
       keys.put("decimal-comma", true);

@@ -115,7 +115,7 @@ class MoreDataTest extends ExampleFederation {
                 "gives no rows",
                 "SELECT * FROM person",
                 "no column age",
-                "SELECT 1; DELETE FROM person",
+                "SELECT $$'$$; DELETE FROM person --'",
                 "one query",
                 "WITH a AS (SELECT 1) DELETE FROM person RETURNING *",
                 "readonly",

@@ -143,6 +143,7 @@ public record UpdateExplanation(
       List.of(
           "the rows of a table, and this site's own names of columns and values",
           "the texts, and any part, name or path of them",
+          "pictures, the names of their files, and DICOM tags",
           "gradients, optimizer state, activations and single losses",
           "metrics that the job does not declare",
           "the private key and this site's configuration");

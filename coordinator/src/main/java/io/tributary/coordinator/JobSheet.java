@@ -57,6 +57,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /** One job for people: its live page, and its report. Used by one thread at a time. */
@@ -650,6 +651,19 @@ public final class JobSheet {
             new Sheet.Facts("Digests and versions", origin),
             rounds,
             yaml));
+    if (job.asksStatistics()) { // it has no loss and no model to tell of
+      return new Sheet(
+          Stream.of(
+                  List.<Section>of(
+                      new Sheet.Head(
+                          job.name(),
+                          Cell.of(JobViews.label(row.state())),
+                          List.of(),
+                          Sheet.facts("run", row.runId()))),
+                  statistics)
+              .flatMap(List::stream)
+              .toList());
+    }
     return new Sheet(sections);
   }
 

@@ -59,8 +59,7 @@ public record Database(
       Pattern.compile(
           "(?i)(password|pwd|secret|token)\\s*=|//[^/?;]*:[^/?;]*@|^jdbc:oracle:\\w+:[^@/]+/");
   private static final Pattern FILE = Pattern.compile("(jdbc:(?:sqlite|duckdb):)([^:]+)");
-  private static final Pattern QUOTED =
-      Pattern.compile("'[^']*'|\"[^\"]*\"|--[^\n]*|(?s:/\\*.*?\\*/)");
+  private static final Pattern COMMENT = Pattern.compile("--[^\n]*|(?s:/\\*.*?\\*/)");
 
   /** By jar, for good: a driver's native library loads only once. */
   private static final Map<String, ClassLoader> DRIVERS = new ConcurrentHashMap<>();
@@ -98,9 +97,13 @@ public record Database(
    */
   void read(Path file, DataLimits limits, Rows.Header header) {
     String query = text(file);
-    if (!QUOTED.matcher(query).replaceAll(" ").matches("(?is)[\\s(]*(select|with)\\b[^;]*;?\\s*")) {
+    // Not even a quoted semicolon: each database quotes in ways of its own.
+    if (!query.matches("[^;]*+;?\\s*")
+        || !COMMENT.matcher(query).replaceAll(" ").matches("(?is)[\\s(]*(select|with)\\b.*")) {
       throw Rows.failed(
-          file + " must hold one query that begins with SELECT or WITH: a site only reads", null);
+          file
+              + " must hold one query that begins with SELECT or WITH, and no semicolon before its end, not even in a comment: a site only reads",
+          null);
     }
     String password =
         passwordFile != null

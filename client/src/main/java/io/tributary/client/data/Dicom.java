@@ -1,5 +1,7 @@
 package io.tributary.client.data;
 
+import io.tributary.common.config.Checks;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -170,7 +172,9 @@ final class Dicom {
   }
 
   private double number(int tag, double otherwise) {
-    return text(tag).isEmpty() ? otherwise : Double.parseDouble(text(tag));
+    double number = text(tag).isEmpty() ? otherwise : Double.parseDouble(text(tag));
+    Checks.range("a number", number, -Feature.MAX_NUMBER, Feature.MAX_NUMBER);
+    return number;
   }
 
   private int whole(int tag) {

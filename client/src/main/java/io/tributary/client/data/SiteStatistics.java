@@ -40,7 +40,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.DoubleFunction;
-import java.util.function.DoublePredicate;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -58,6 +57,12 @@ public final class SiteStatistics implements LocalTrainer {
 
   /** With so few different values left, count, sum and squares tell how often each occurs. */
   private static final int SOLVABLE = 3;
+
+  /** A column with at most so many different values, each several times on average, is a score. */
+  private static final int SCORE_VALUES = 20;
+
+  /** Most of the variance that two records may make. */
+  private static final double DOMINANT = 0.75;
 
   private record Kept(Statistics.Summary answer, String checksum) {
     static Kept of(Statistics.Summary answer) {
@@ -160,6 +165,11 @@ public final class SiteStatistics implements LocalTrainer {
           "this site has answered for %s before, as the %s %s, and gives no second answer: ask the same"
               .formatted(asked.name(), kept.width() == null ? "category" : "number", kept.name()));
     }
+    if (asked.values() != null
+        && asked.values().stream().map(Table::key).distinct().count() < asked.values().size()) {
+      throw new TaskRefusedException(
+          "two values of " + asked.name() + " are the same, as 1 and 1.0 are: name each once");
+    }
     return asked.values() == null
         ? kept
         : Kinds.with(
@@ -186,13 +196,7 @@ public final class SiteStatistics implements LocalTrainer {
         thinned(
             asked.values() == null ? numbers(table, asked.name()) : categories(table, here, words),
             table.rows());
-    BigDecimal sum = BigDecimal.ZERO;
-    BigDecimal squares = BigDecimal.ZERO;
-    for (double value : values) {
-      BigDecimal exact = decimal(value);
-      sum = sum.add(exact);
-      squares = squares.add(exact.pow(2));
-    }
+
     BigDecimal width = asked.values() == null ? width(values) : null;
     DoubleFunction<String> cell =
         value -> width == null ? words.get((int) value) : Statistics.bar(decimal(value), width);
@@ -202,10 +206,20 @@ public final class SiteStatistics implements LocalTrainer {
                 .mapToObj(cell)
                 .collect(Collectors.groupingBy(key -> key, TreeMap::new, Collectors.counting())),
             width == null ? Feature.MAX_VALUES : Statistics.MAX_BARS);
-    boolean sums =
-        width != null
-            && !tellsOfFew(values, value -> true)
-            && !tellsOfFew(values, value -> !cells.containsKey(cell.apply(value)));
+    // Of a score with few values, the sums less those of the bars would spell out the hidden ones.
+    double[] summed = width == null ? new double[0] : values;
+    if (tellsOfFew(summed, SCORE_VALUES)) {
+      summed =
+          DoubleStream.of(summed).filter(value -> cells.containsKey(cell.apply(value))).toArray();
+      summed = tellsOfFew(summed, SOLVABLE) ? new double[0] : summed;
+    }
+    BigDecimal sum = BigDecimal.ZERO;
+    BigDecimal squares = BigDecimal.ZERO;
+    for (double value : summed) {
+      BigDecimal exact = decimal(value);
+      sum = sum.add(exact);
+      squares = squares.add(exact.pow(2));
+    }
     return new Statistics.Summary(
         asked.name(),
         LocalDate.now(clock).toString(),
@@ -213,9 +227,9 @@ public final class SiteStatistics implements LocalTrainer {
         table.rows() - values.length,
         cells,
         width == null ? null : cells.isEmpty() ? "1" : Statistics.plain(width),
-        sums ? values.length : 0,
-        sums ? Statistics.plain(sum) : "0",
-        sums ? Statistics.plain(squares) : "0",
+        summed.length,
+        Statistics.plain(sum),
+        Statistics.plain(squares),
         null,
         null);
   }
@@ -304,21 +318,25 @@ public final class SiteStatistics implements LocalTrainer {
   }
 
   /**
-   * Whether the sums of some values would tell of few records: of a rare value among very few, or
-   * of the few that are not like all others.
+   * Whether the sums of some values would tell of few records: of a rare value among few, of the
+   * few that are not like all others, or of outliers.
    */
-  private boolean tellsOfFew(double[] sorted, DoublePredicate among) {
+  private boolean tellsOfFew(double[] sorted, int few) {
     LongSummaryStatistics runs = new LongSummaryStatistics();
     for (int from = 0, to = 1; from < sorted.length; to++) {
       if (to == sorted.length || sorted[to] != sorted[from]) {
-        if (among.test(sorted[from])) {
-          runs.accept(to - from);
-        }
+        runs.accept(to - from);
         from = to;
       }
     }
-    return runs.getCount() > 1
-        && ((runs.getCount() <= SOLVABLE && runs.getMin() < least)
-            || sorted.length - runs.getMax() < least);
+    double mean = DoubleStream.of(sorted).average().orElse(0);
+    double[] shares =
+        DoubleStream.of(sorted).map(value -> (value - mean) * (value - mean)).sorted().toArray();
+    return least > 1
+        && runs.getCount() > 1
+        && ((runs.getCount() <= few && runs.getAverage() >= 2 && runs.getMin() < least)
+            || sorted.length - runs.getMax() < least
+            || shares[shares.length - 1] + shares[shares.length - 2]
+                > DOMINANT * DoubleStream.of(shares).sum());
   }
 }

@@ -105,4 +105,27 @@ class SiteStatisticsTest {
           .isInstanceOf(IllegalArgumentException.class);
     }
   }
+
+  @Test
+  void theTailOfAScoreAndAnOutlierStayOutOfTheSums() throws IOException {
+    assertThat(
+            answer(
+                    "p,0\n".repeat(100)
+                        + "p,1\n".repeat(88)
+                        + "p,2\n".repeat(9)
+                        + "p,3\np,4\np,5\n",
+                    "x",
+                    null,
+                    false)
+                .columns()
+                .get(0)
+                .squares())
+        .isEqualTo("88");
+    String ages =
+        IntStream.range(0, 200)
+            .mapToObj(i -> "p," + (30 + i % 50) + "\n")
+            .collect(Collectors.joining());
+    assertThat(answer(ages + "p,1234567\n", "x", null, false).columns().get(0).deviation())
+        .isBetween(10.0, 15.0);
+  }
 }

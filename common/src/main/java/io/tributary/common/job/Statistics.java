@@ -292,13 +292,25 @@ public record Statistics(List<Summary> columns) {
                                       + plain(decimal(cell).add(decimal(column.width()))),
                               records,
                               "#".repeat((int) (40 * records / Math.max(1, column.count()))))));
+      if (column.hidden() > 0) {
+        text.append(
+            "  %-22s %9s  %s\n"
+                .formatted(
+                    "(all others, hidden)",
+                    column.hidden(),
+                    "?".repeat((int) (40 * column.hidden() / column.count()))));
+      }
       if (column.width() != null && column.summed() < column.count()) {
         text.append(
-            "  mean and deviation are of %s records only: the others' would show a small cell\n"
+            "  mean and deviation are of %s records only: the others' would tell of a few\n"
                 .formatted(column.summed()));
       }
     }
     return text
-        + "hidden: in a cell that a site keeps back, or with a value that the job does not name.\nA site with very few gaps reports its least cell in their place.\n";
+        +
+"""
+hidden: in a small cell, in a larger one that covers it, or with a value that the job does not name.
+gaps: AT MOST so many. A site with very few leaves values out until they make a cell; its count and mean are of the rest.
+""";
   }
 }

@@ -76,7 +76,8 @@ class AuditTest {
 
   @Test
   void syslogGetsTheLine() throws IOException {
-    try (DatagramSocket server = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
+    try (DatagramSocket server =
+        new DatagramSocket(0, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
       server.setSoTimeout(10_000);
       new Audit(home, null, "127.0.0.1:" + server.getLocalPort(), Clock.systemUTC())
           .note("a", "did");

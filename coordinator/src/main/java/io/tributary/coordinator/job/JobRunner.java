@@ -728,7 +728,13 @@ public final class JobRunner {
             ? "stop-after: no better held-out loss for " + context.spec().stopAfter() + " rounds"
             : null;
     if (context.spec().rounds() == 0 && kept.heldOut().loss() == null) {
-      end(JobState.FAILED, kept.heldOut().whyNoLoss());
+      end(
+          JobState.FAILED,
+          kept.heldOut().sites().stream()
+              .filter(site -> site.reason() != null && context.spec().asksStatistics())
+              .findFirst()
+              .map(site -> "too few sites gave statistics; " + site.site() + ": " + site.reason())
+              .orElse(kept.heldOut().whyNoLoss()));
     } else if (kept.round() == newest.round()) {
       end(JobState.COMPLETED, why);
     } else {
