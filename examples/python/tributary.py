@@ -906,7 +906,7 @@ class _Simulation:
                 listener.bind(str(self.scratch / "s"))
                 listener.listen(_MOST_WORKERS)
                 listener.settimeout(0.05)
-                words += ["--", sys.executable, "-I", "-S", "-c", _HANDOVER, str(self.scratch / "s")]
+                words += ["--trainer", sys.executable, "-I", "-S", "-c", _HANDOVER, str(self.scratch / "s")]
                 for worker in range(options["workers"] if options["workers"] > 1 else 0):
                     self.fork(listener, worker)
             with open(self.scratch / "said", "w") as said, open(self.scratch / "errors", "w") as errors:

@@ -19,7 +19,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code tributary audit}: who did what, at a site or at the coordinator. */
 @Command(
@@ -63,14 +62,16 @@ final class AuditCommand extends Noun {
       footer = {
         "",
         "Examples:",
-        "  tributary audit show --config site.yaml offered-update",
-        "  tributary --coordinator fed.example.org audit show north refuse"
+        "  tributary audit show --config site.yaml --with offered-update",
+        "  tributary --coordinator fed.example.org audit show --with north refuse"
       })
   static final class Show extends Question {
-    @Parameters(paramLabel = "WORD", description = "Only lines that contain all these.")
+    @Option(
+        names = "--with",
+        arity = "1..*",
+        paramLabel = "WORD",
+        description = "Only lines that contain all these.")
     private List<String> words = List.of();
-
-    private final ObjectMapper json = new ObjectMapper();
 
     @Override
     public Integer call() {
@@ -84,14 +85,20 @@ final class AuditCommand extends Noun {
                           out()
                               .println(
                                   OneLine.of(
-                                      output.json() ? line : shown(line), Integer.MAX_VALUE))));
+                                      output.json() ? line : Lines.shown(line),
+                                      Integer.MAX_VALUE))));
       out().flush();
       return 0;
     }
+  }
 
-    private String shown(String line) {
+  /** A class of its own: the help loads every verb, and should not load Jackson. */
+  private static final class Lines {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    static String shown(String line) {
       try {
-        JsonNode facts = json.readTree(line);
+        JsonNode facts = JSON.readTree(line);
         return "%-24s %-18s %-15s "
                 .formatted(
                     facts.path("at").asText(),

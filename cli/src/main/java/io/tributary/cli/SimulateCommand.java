@@ -47,12 +47,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.Stack;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code tributary simulate}: many virtual sites in one process, for researchers. */
 @Command(
@@ -125,11 +126,25 @@ final class SimulateCommand extends Verb {
       description = "Of that file: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
   private NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
 
-  @Parameters(
-      paramLabel = "TRAINER",
+  @Option(
+      names = "--trainer",
+      paramLabel = "WORD",
+      arity = "1..*",
+      parameterConsumer = AllTheRest.class,
       description =
-          "For model.external, after --: the command of a trainer in any language. From Python, docs/python.md is easier.")
+          "For model.external, as the last option: the command of a trainer in any language. From Python, docs/python.md is easier.")
   private List<String> trainer;
+
+  /** A trainer's options are not ours. */
+  static final class AllTheRest implements CommandLine.IParameterConsumer {
+    @Override
+    public void consumeParameters(
+        Stack<String> words,
+        CommandLine.Model.ArgSpec option,
+        CommandLine.Model.CommandSpec command) {
+      option.setValue(Stream.generate(words::pop).limit(words.size()).toList());
+    }
+  }
 
   @Option(
       names = "--initial-weights",
@@ -319,11 +334,10 @@ final class SimulateCommand extends Verb {
   private SimulatedData.TableRows rows(ModelConfig model) {
     Usage.require(
         trainer == null || (model instanceof ExternalConfig && network == null),
-        "%s is no option; a trainer's command goes with model.external, and without --network"
-            .formatted(trainer));
+        "--trainer goes with model.external, and without --network");
     Usage.require(
         (model instanceof ExternalConfig) == (network != null || trainer != null),
-        "a job with model.external needs --network FILE or a trainer's command after --, and no other job takes them");
+        "a job with model.external needs --network FILE or --trainer COMMAND, and no other job takes them");
     Usage.require(
         test == null || model instanceof TableConfig,
         "--test is for jobs with data.features or data.image: leave it out");

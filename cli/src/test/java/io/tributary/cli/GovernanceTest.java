@@ -60,7 +60,8 @@ class GovernanceTest extends ExampleFederation {
   private List<JsonNode> audit(String of, String words) throws IOException {
     return new ObjectMapper()
         .readerFor(JsonNode.class)
-        .<JsonNode>readValues(run(0, "audit show --output json --config ~" + of + ".yaml " + words))
+        .<JsonNode>readValues(
+            run(0, "audit show --output json --config ~" + of + ".yaml --with " + words))
         .readAll();
   }
 
@@ -143,12 +144,12 @@ class GovernanceTest extends ExampleFederation {
     String digest =
         json("client explain --job ~job.yaml --config ~north.yaml").path("job-digest").asText();
     run(0, "client approve --config ~north.yaml " + digest);
-    await("audit show --config ~north.yaml took-task", "train");
+    await("audit show --config ~north.yaml --with took-task", "train");
     run(0, "client refuse --reason withdrawn --config ~north.yaml " + digest);
     await("job list --config ~coordinator.yaml", "withdrawn");
     run(0, "job stop patients --config ~coordinator.yaml");
     assertThat(job.get().rounds()).isZero();
-    await("audit show --config ~north.yaml announced", "stopped");
+    await("audit show --config ~north.yaml --with announced", "stopped");
   }
 
   @Tag("slow")

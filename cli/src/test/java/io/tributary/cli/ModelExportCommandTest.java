@@ -145,9 +145,9 @@ class ModelExportCommandTest {
 
   @Test
   void refusesAnUnknownFormatByTheKnownOnes() throws IOException {
-    Ran ran = run("model", "export", "--model", model(LLAMA), "--format", "onnx", "--out", out());
+    Ran ran = run("model", "export", "--model", model(LLAMA), "--format", "pickle", "--out", out());
     assertThat(ran.exitCode()).isEqualTo(2);
-    assertThat(ran.err()).contains("onnx", "safetensors", "gguf", "dl4j");
+    assertThat(ran.err()).contains("pickle", "onnx", "safetensors", "gguf", "dl4j");
   }
 
   @Test

@@ -88,8 +88,8 @@ class UpgradeIT {
         # The old coordinator does not ask: it offers. The site must refuse by itself.
         sed 's/^name: .*/name: unapproved/; s/cohort: 2/cohort: 2, quorum: 1/' job.yaml > other.yaml
         "$old" coordinator start --config coordinator.yaml --job other.yaml
-        "$new" audit show --config north.yaml refused-task unapproved | grep 'has not decided'
-        test -z "$("$new" audit show --config north.yaml took-task unapproved)"
+        "$new" audit show --config north.yaml --with refused-task unapproved | grep 'has not decided'
+        test -z "$("$new" audit show --config north.yaml --with took-task unapproved)"
 
         train "$new" second
         kill $south; wait $south || true

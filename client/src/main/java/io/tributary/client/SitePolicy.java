@@ -57,8 +57,8 @@ import java.util.stream.Stream;
  * @param metrics the only ones that may leave; default: all
  * @param quietHours such as {@code mon-fri 07:00-18:00 Europe/Berlin}: no task is begun then
  * @param approval whether a person has to approve each job
- * @param statistics whether they are given; default: unless a budget, max-epsilon, least-sum or
- *     metrics restricts what leaves
+ * @param statistics whether they are given; default: unless a budget, max-epsilon, least-sum,
+ *     models or metrics restricts what leaves
  * @param leastCell fewest records in a count of statistics; default 10
  */
 public record SitePolicy(
@@ -204,13 +204,13 @@ public record SitePolicy(
     ExternalConfig external = job.model().external();
     if (jobs != null && !allows(jobs, job.name(), List.of(Sha256.hex(job.toJson())))) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
-    } else if (job.asksStatistics()) {
-      why =
-          Objects.requireNonNullElse(
-                  statistics, maxEpsilon == null && leastSum == null && metrics == null)
-              ? null
-              : NO_STATISTICS;
+    } else if (job.asksStatistics()
+        && !Objects.requireNonNullElse(
+            statistics,
+            maxEpsilon == null && leastSum == null && metrics == null && models == null)) {
+      why = NO_STATISTICS;
     } else if (models != null
+        && !job.asksStatistics()
         && !allows(
             models,
             Objects.toString(job.model().preset(), ""),
@@ -221,6 +221,7 @@ public record SitePolicy(
           "a round may close with %d updates (round.quorum) but this site's policy.least-cohort is %d"
               .formatted(job.round().quorum(), leastCohort);
     } else if (maxEpsilon != null
+        && !job.asksStatistics()
         && !(job.protectsRecords() && job.privacy().epsilon() <= maxEpsilon)) {
       why =
           "this site's policy.max-epsilon is %s: state privacy.protect: record, and no larger epsilon"

@@ -19,7 +19,9 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
 
 /**
  * The trainers that a site's file names: a job with a model of the family goes to the one that
@@ -96,7 +99,7 @@ public final class SiteTrainers implements LocalTrainer {
             : ModelTrainer.watching(config.data(), config.tokenizerPath(), engine, ownsEngine)
                 .acceptingOneClass(config.policy().oneClass());
     SiteTrainers all = new SiteTrainers(texts, byProgram);
-    all.statistics = statistics(config);
+    all.statistics = new Counting(statistics(config));
     return all;
   }
 
@@ -207,6 +210,44 @@ public final class SiteTrainers implements LocalTrainer {
     byProgram.values().forEach(LocalTrainer::close);
     if (texts != null) {
       texts.close();
+    }
+  }
+
+  /** Statistics as the one evaluation of their job. */
+  private record Counting(SiteStatistics statistics) implements LocalTrainer {
+    @Override
+    public LocalPlan plan(JobSpec job) {
+      return new LocalPlan(1, 1, 1);
+    }
+
+    @Override
+    public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+      var unusedOrRefused = answer(job, false, () -> {});
+      return new SiteCheck(null, null);
+    }
+
+    @Override
+    public LocalUpdate train(TrainingTask task, TaskControl control) {
+      throw new TaskRefusedException("statistics train nothing");
+    }
+
+    @Override
+    public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
+      return new LocalEvaluation(
+          0, 1, AnswerSums.NONE, answer(task.job(), true, () -> control.progress(0, 0)));
+    }
+
+    private Statistics answer(JobSpec job, boolean leaves, Runnable alive) {
+      try {
+        return statistics.answer(job, leaves, alive);
+      } catch (UserErrorException e) {
+        LoggerFactory.getLogger(SiteTrainers.class).warn("job={} {}", job.name(), e.getMessage());
+        throw new TaskRefusedException(
+            e.kind() == UserErrorException.Kind.REFUSED
+                ? e.getMessage()
+                : "this site cannot read its table or keep its answer: its log says why",
+            e);
+      }
     }
   }
 }

@@ -165,4 +165,18 @@ class SitePolicyTest {
     assertThat(policy.quietAt(Instant.parse("2026-12-" + outside + ":00Z"))).isEmpty();
     assertThatThrownBy(() -> policy("quiet-hours: x" + hours)).hasMessageContaining("write it as");
   }
+
+  @Test
+  void statisticsPassNoRestrictionUnlessTheSiteSaysSo() {
+    JobSpec asks =
+        JobSpec.fromYaml(
+            "{name: s, objective: statistics, round: {cohort: 1}, data: {columns: [x]}}");
+    for (String bound : List.of("max-epsilon: 3", "least-sum: 3", "metrics: []", "models: [mlp]")) {
+      assertThat(policy(bound).objectionToModel(asks)).contains(SitePolicy.NO_STATISTICS);
+      assertThat(policy(bound + "\nstatistics: true").objectionToModel(asks)).isEmpty();
+    }
+    for (String bound : List.of("least-cohort: 2", "columns: [y]", "jobs: [t]")) {
+      assertThat(policy(bound + "\nstatistics: true").objectionToModel(asks)).isPresent();
+    }
+  }
 }

@@ -104,7 +104,8 @@ final class UpdateExplanationTest {
                     "loss_total",
                     "example_count",
                     "answer_counts",
-                    "answer_sums")));
+                    "answer_sums",
+                    "statistics_json")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

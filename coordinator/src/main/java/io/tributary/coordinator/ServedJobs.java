@@ -9,11 +9,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
-import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
-import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Consent;
@@ -988,7 +986,7 @@ final class ServedJobs implements Jobs {
         "run",
         row.runId(),
         "job",
-        Sha256.hex(row.jobJson().toByteArray()),
+        row.jobDigest().hex(),
         "reason",
         row.reason());
     if (row.state().isEnded()
@@ -1019,7 +1017,7 @@ final class ServedJobs implements Jobs {
                       JobNews.newBuilder()
                           .setRunId(row.runId())
                           .setState(JobViews.label(row.state()))
-                          .setJobDigest(Digest.sha256(json.toByteArray()).toProto())
+                          .setJobDigest(row.jobDigest().toProto())
                           .setJobJson(asks ? json : ByteString.EMPTY))
                   .build());
     }

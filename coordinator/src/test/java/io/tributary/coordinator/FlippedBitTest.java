@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * after the next start, or that is refused and nothing has changed.
  */
 class FlippedBitTest {
-  private static final int FLIPS = 500;
+  private static final int FLIPS = 540;
   private static final int FAST_FLIPS = 50;
   private static final StartOptions DISCARDING = new StartOptions(true, CrashPoint.NONE);
 
@@ -123,7 +123,7 @@ class FlippedBitTest {
   }
 
   private static void flip(int from, int to) throws IOException {
-    List<String> files = List.copyOf(left.keySet());
+    List<String> files = left.keySet().stream().filter(file -> !left.get(file).isEmpty()).toList();
     for (int seed = from; seed < to; seed++) {
       String file = files.get(seed % files.size());
       Random random = new Random(seed);

@@ -55,8 +55,7 @@ final class BenchCnnCommand extends Benchmark {
     for (int pair = 0; pair <= PAIRS; pair++) { // the first warms up
       LiveLine.show("pair " + pair + " of " + PAIRS);
       try (TableEngine engine =
-          TrainingEngine.of(
-              new TrainingEngine(), model, InitialWeights.create(model.layout(), 1))) {
+          TableEngine.of(new TrainingEngine(), model, InitialWeights.create(model.layout(), 1))) {
         long began = System.nanoTime();
         var unused = engine.train(rows, job.local(), 0.001, 1, (step, steps, loss) -> {});
         double ours = (System.nanoTime() - began) / 1e6 / STEPS;

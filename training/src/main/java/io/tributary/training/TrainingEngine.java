@@ -1,7 +1,6 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
@@ -11,7 +10,6 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.SingleTexts;
-import io.tributary.training.table.TableEngine;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -345,11 +343,8 @@ public final class TrainingEngine implements AutoCloseable {
                 + " tables; for texts and networks install the full one");
   }
 
-  /** An engine for a model of tables or pictures, with this one's threads; the caller closes it. */
-  public static TableEngine of(TrainingEngine engineOrNull, TableConfig model, float[] weights) {
-    if (model.convolves() && engineOrNull != null) {
-      ComputeThreads.use(engineOrNull.threads);
-    }
-    return new TableEngine(model, weights);
+  /** Of the maths library. */
+  public int threads() {
+    return threads;
   }
 }

@@ -1,25 +1,15 @@
 package io.tributary.client.data;
 
-import io.tributary.client.train.EvaluationTask;
-import io.tributary.client.train.LocalEvaluation;
-import io.tributary.client.train.LocalPlan;
-import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.LocalUpdate;
-import io.tributary.client.train.TaskControl;
-import io.tributary.client.train.TaskRefusedException;
-import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.model.Feature;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
-import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -38,7 +28,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.DoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
@@ -51,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * the cells, not the job. Each column's answer is on disk before it leaves, and is repeated
  * whatever becomes of the table: two answers that differ by one patient show that patient.
  */
-public final class SiteStatistics implements LocalTrainer {
+public final class SiteStatistics {
   private static final Logger LOG = LoggerFactory.getLogger(SiteStatistics.class);
   private static final int DECIMALS = 15;
 
@@ -83,40 +72,15 @@ public final class SiteStatistics implements LocalTrainer {
     this.clock = clock;
   }
 
-  @Override
-  public LocalPlan plan(JobSpec job) {
-    if (source == null || !source.holdsTable()) {
-      throw new TaskRefusedException("statistics are of tables, and this site's data is none");
-    }
-    return new LocalPlan(1, 1, 1);
-  }
-
-  @Override
-  public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
-    policy.accept(plan(job));
-    return new SiteCheck(null, null);
-  }
-
-  @Override
-  public LocalUpdate train(TrainingTask task, TaskControl control) {
-    throw new TaskRefusedException("statistics train nothing");
-  }
-
-  @Override
-  public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
-    try {
-      return new LocalEvaluation(
-          0, 1, AnswerSums.NONE, answer(task.job(), true, () -> control.progress(0, 0)));
-    } catch (UserErrorException e) {
-      LOG.error("job={} {}", task.job().name(), e.getMessage());
-      throw new TaskRefusedException(
-          "this site cannot read its table or keep its answer: its log says why", e);
-    }
-  }
-
-  /** What would leave; only an answer that leaves is kept. */
+  /**
+   * What would leave; only an answer that leaves is kept.
+   *
+   * @throws UserErrorException whose words may travel only if its kind is REFUSED
+   */
   public Statistics answer(JobSpec job, boolean leaves, Runnable alive) {
-    var unusedThere = plan(job);
+    if (source == null || !source.holdsTable()) {
+      throw UserErrorException.refused("statistics are of tables, and this site's data is none");
+    }
     Table table = null;
     Map<Path, Kept> fresh = new HashMap<>();
     List<Statistics.Summary> columns = new ArrayList<>();
@@ -161,13 +125,13 @@ public final class SiteStatistics implements LocalTrainer {
   /** Of a category, only the cells that the job names. */
   private static Statistics.Summary named(Statistics.Summary kept, Statistics.Column asked) {
     if (!kept.name().equals(asked.name()) || (kept.width() == null) == (asked.values() == null)) {
-      throw new TaskRefusedException(
+      throw UserErrorException.refused(
           "this site has answered for %s before, as the %s %s, and gives no second answer: ask the same"
               .formatted(asked.name(), kept.width() == null ? "category" : "number", kept.name()));
     }
     if (asked.values() != null
         && asked.values().stream().map(Table::key).distinct().count() < asked.values().size()) {
-      throw new TaskRefusedException(
+      throw UserErrorException.refused(
           "two values of " + asked.name() + " are the same, as 1 and 1.0 are: name each once");
     }
     return asked.values() == null
@@ -183,13 +147,14 @@ public final class SiteStatistics implements LocalTrainer {
 
   private Statistics.Summary summary(Table table, Statistics.Column asked, DataSource.Column here) {
     if (Collections.frequency(table.names(), here.name()) != 1) {
-      throw new TaskRefusedException(
+      throw UserErrorException.refused(
           "this site's table has no column for "
               + asked.name()
               + ": data.columns in the site's file says what it is called there");
     }
     if (table.rows() < least) {
-      throw new TaskRefusedException("this site has fewer records than its least cell of " + least);
+      throw UserErrorException.refused(
+          "this site has fewer records than its least cell of " + least);
     }
     List<String> words = new ArrayList<>();
     double[] values =
@@ -248,7 +213,7 @@ public final class SiteStatistics implements LocalTrainer {
             null);
     if (reading.check().refusal() != null) {
       reading.problems().forEach(problem -> LOG.warn("{}", OneLine.of(problem.toString())));
-      throw new TaskRefusedException(
+      throw UserErrorException.refused(
           "not all cells of %s are numbers at this site: of a category, the job names the values"
               .formatted(name));
     }
@@ -265,7 +230,7 @@ public final class SiteStatistics implements LocalTrainer {
   private static DoubleStream categories(Table table, DataSource.Column here, List<String> words) {
     int column = table.names().indexOf(here.name());
     if (!table.columns().get(column).complete()) {
-      throw new TaskRefusedException(
+      throw UserErrorException.refused(
           "a column that the job takes for a category has thousands of values at this site, or long texts");
     }
     Map<String, String> renamed = new HashMap<>();

@@ -171,7 +171,7 @@ public final class ModelTrainer implements LocalTrainer {
                   IntStream.range(0, read.rows().count())
                       .filter(row -> Arrays.binarySearch(read.reading().usable(), row) < 0)),
           (weights, work) -> {
-            try (TableEngine own = TrainingEngine.of(engine, table, weights)) {
+            try (TableEngine own = TableEngine.of(engine, table, weights)) {
               work.accept(own.byRecord(read.rows(), job.local().classWeights()));
             }
           });
@@ -351,7 +351,7 @@ public final class ModelTrainer implements LocalTrainer {
     try {
       TrainingResult result;
       if (job.modelConfig() instanceof TableConfig table) {
-        try (TableEngine own = TrainingEngine.of(engine, table, task.weights())) {
+        try (TableEngine own = TableEngine.of(engine, table, task.weights())) {
           result =
               own.train(
                   rows(job, data, TableExamples::training),
@@ -394,7 +394,7 @@ public final class ModelTrainer implements LocalTrainer {
   private Evaluation evaluated(JobSpec job, float[] weights, TaskControl control, boolean counts) {
     if (job.modelConfig() instanceof TableConfig table) {
       ScaledRows rows = rows(job, data, TableExamples::heldOut);
-      try (TableEngine own = TrainingEngine.of(engine, table, weights)) {
+      try (TableEngine own = TableEngine.of(engine, table, weights)) {
         return own.evaluate(rows, done -> control.progress(done, rows.count()));
       }
     }

@@ -8,7 +8,6 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
-import io.tributary.common.wire.Route;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -93,12 +92,12 @@ public final class Audit implements AutoCloseable {
     this.home = home;
     this.onEvent = onEvent;
     this.clock = clock;
-    Route route =
-        syslog == null ? null : Route.to(syslog.matches(".*:\\d+") ? syslog : syslog + ":514");
-    this.syslog = route == null ? null : new InetSocketAddress(route.host(), route.port());
-    if (route != null && this.syslog.isUnresolved()) {
+    Matcher parts = Pattern.compile("(?s)(.*?)(?::(\\d{1,5}))?").matcher(String.valueOf(syslog));
+    int port = parts.matches() && parts.group(2) != null ? Integer.parseInt(parts.group(2)) : 514;
+    this.syslog = syslog == null ? null : new InetSocketAddress(parts.group(1), port & 0xffff);
+    if (syslog != null && (port < 1 || port > 0xffff || this.syslog.isUnresolved())) {
       throw UserErrorException.usage(
-          "syslog is " + syslog + " but that name has no address: state HOST or HOST:PORT");
+          "syslog is " + syslog + " but there is no such address: state HOST or HOST:PORT");
     }
   }
 
@@ -175,7 +174,7 @@ public final class Audit implements AutoCloseable {
    * Whether a connection may still have lines in this hour: a peer must not fill the disk. The
    * audit says when it may not.
    */
-  boolean admits(String site, List<Object> facts) {
+  public boolean admits(String site, List<Object> facts) {
     long hour = TimeUnit.MILLISECONDS.toHours(clock.millis());
     long bytes =
         2L * END_BYTES

@@ -86,6 +86,6 @@ class TransformerConfigTest {
         .hasMessage(
             "model.preset is gpt-huge: known presets are bert-minilm, char-lstm, gpt-small,"
                 + " gpt-tiny, llama-tiny, moe-tiny, shakespeare-tiny, t5-tiny; for tables"
-                + " logistic-regression, linear-regression, mlp");
+                + " logistic-regression, linear-regression, mlp, cnn");
   }
 }

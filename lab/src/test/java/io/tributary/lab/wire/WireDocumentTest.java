@@ -160,7 +160,7 @@ class WireDocumentTest {
 
   @Test
   void anotherProtocolIsDisconnectedWithoutAWord() throws Exception {
-    try (RawSite site = RawSite.connect(coordinator.port(), certificates, "http/1.1")) {
+    try (RawSite site = RawSite.connect(coordinator.port(), certificates, "h2")) {
       site.send(HELLO);
       assertThat(site.isAtItsEnd()).isTrue();
     } catch (SSLException refusedInTheHandshake) {

@@ -14,6 +14,7 @@ import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
+import io.tributary.training.engine.ComputeThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,14 @@ public final class TableEngine implements AutoCloseable {
     this.classes = config.label().classes();
     this.labelAt = config.inputs();
     this.answer = new double[classes == null ? 1 : classes.size()];
+  }
+
+  /** The same with the threads of a site's engine, if there is one. */
+  public static TableEngine of(TrainingEngine engineOrNull, TableConfig model, float[] weights) {
+    if (model.convolves() && engineOrNull != null) {
+      ComputeThreads.use(engineOrNull.threads());
+    }
+    return new TableEngine(model, weights);
   }
 
   private TableNetwork network(float[] parameters, int batch, RandomGenerator dropout) {

@@ -1,15 +1,12 @@
-package io.tributary.common.audit;
+package io.tributary.common.wire;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.Manifest;
-import io.tributary.common.wire.TaskId;
-import io.tributary.common.wire.WireConnection;
-import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.TaskKey;
 import java.util.ArrayList;
