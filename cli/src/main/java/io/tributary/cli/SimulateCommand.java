@@ -138,6 +138,7 @@ final class SimulateCommand extends Verb {
   /** A trainer's options are not ours. */
   static final class AllTheRest implements CommandLine.IParameterConsumer {
     @Override
+    @SuppressWarnings("JdkObsolete") // picocli hands a Stack over
     public void consumeParameters(
         Stack<String> words,
         CommandLine.Model.ArgSpec option,
