@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.coordinator.TlsFederation.LoyalSite;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -243,6 +245,52 @@ class ServedJobsTest {
     var unusedA = federation.site("a", port, 0.5f, task -> {});
     var unusedB = federation.site("b", port, 0.25f, task -> {});
     assertThat(now(second.jobs().ended("torn")).outcome()).isEqualTo("completed");
+  }
+
+  @Test
+  void anUpdateThatIsDamagedWhileItWaitsIsNeverFolded() throws Exception {
+    assertNothingIsFoldedAfterAFlippedBitIn("a.part", "--discard-damaged-updates");
+  }
+
+  @Test
+  void aModelThatIsDamagedDuringItsRoundIsNeverBuiltOn() throws Exception {
+    assertNothingIsFoldedAfterAFlippedBitIn(".f32", "its model of round 0 is missing or damaged");
+  }
+
+  /** The bit flips under a running coordinator, just before the round's last update counts. */
+  private void assertNothingIsFoldedAfterAFlippedBitIn(String ending, String said)
+      throws Exception {
+    int port = stopWithOneUpdate();
+    Path file;
+    try (Stream<Path> files = Files.walk(directory.resolve("home/runs/torn"))) {
+      file = files.filter(one -> one.toString().endsWith(ending)).findFirst().orElseThrow();
+    }
+    byte[] sound = Files.readAllBytes(file);
+    byte[] damaged = sound.clone();
+    damaged[4] ^= 1;
+    CrashPoint flip =
+        moment -> {
+          try {
+            if (moment == CrashMoment.UPLOAD_COMMITTED) {
+              Files.write(file, damaged);
+            }
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+    CoordinatorServer second =
+        federation.start("home", port, 1, new CoordinatorServer.StartOptions(false, flip));
+    var unusedA = federation.site("a", port, 0.5f, task -> {});
+    var unusedB = federation.site("b", port, 0.25f, task -> {});
+    assertThat(now(second.failed())).hasMessageContaining(said);
+    second.close();
+    assertThat(file).hasBinaryContent(damaged);
+
+    Files.write(file, sound);
+    CoordinatorServer third = federation.start("home", port, 1);
+    var unusedAgainA = federation.site("a", port, 0.5f, task -> {});
+    var unusedAgainB = federation.site("b", port, 0.25f, task -> {});
+    assertThat(now(third.jobs().ended("torn")).outcome()).isEqualTo("completed");
   }
 
   @Test

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
@@ -395,10 +396,38 @@ final class RoundDriver extends Phase {
 
   private void fold(RoundEffect.Fold fold) {
     context.activity().stopAll(context.now());
+    Runnable folding =
+        () ->
+            pending.whenDone(
+                context.models().fold(model, inputs(fold.contributions())),
+                nothing -> handle(new RoundEvent.Folded(context.now(), fold.attempt())),
+                failure -> aggregationFailed(fold.attempt(), "folding failed: ", failure));
+    if (plan.masks().isPresent()) {
+      folding.run(); // verified when the opening ended
+    } else {
+      whenVerified(folding);
+    }
+  }
+
+  /**
+   * Hashes the round's updates again. The first may have waited an hour for the last, and a bit
+   * that has flipped on this disk meanwhile would go into the model, or pass for a site's lie.
+   */
+  private void whenVerified(Runnable next) {
     pending.whenDone(
-        context.models().fold(model, inputs(fold.contributions())),
-        nothing -> handle(new RoundEvent.Folded(context.now(), fold.attempt())),
-        failure -> aggregationFailed(fold.attempt(), "folding failed: ", failure));
+        context.uploads().verify(),
+        nothing -> {
+          if (!ended && !detached) {
+            next.run();
+          }
+        },
+        failure -> {
+          if (!ended && !detached) {
+            throw failure instanceof RuntimeException damage
+                ? damage
+                : new IllegalStateException(failure);
+          }
+        });
   }
 
   private void publish(int attempt) {
@@ -443,6 +472,11 @@ final class RoundDriver extends Phase {
     if (failure instanceof IOException disk && !detached) {
       throw new UncheckedIOException(
           "job " + context.runId() + " round " + plan.round() + ": " + reason, disk);
+    }
+    if (failure instanceof UserErrorException damage
+        && damage.kind() == UserErrorException.Kind.REFUSED
+        && !detached) {
+      throw damage; // every further attempt would start from the same damaged model
     }
     if (failure instanceof LedgerException broken && plan.masks().isPresent() && !detached) {
       throw broken; // a masked round has no further attempt
@@ -545,22 +579,9 @@ final class RoundDriver extends Phase {
     opening.flatMap(asked -> asked.received(site, answer)).ifPresent(this::opened);
   }
 
-  /**
-   * Members may have taken an hour, and a bit that has turned on this disk meanwhile would pass for
-   * a site's lie.
-   */
   private void opened(RoundEvent end) {
     opening = Optional.empty();
-    pending.whenDone(
-        context.uploads().verify(),
-        nothing -> handle(end),
-        failure -> {
-          if (!ended && !detached) {
-            throw failure instanceof RuntimeException damage
-                ? damage
-                : new IllegalStateException(failure);
-          }
-        });
+    whenVerified(() -> handle(end));
   }
 
   // ---- updates ----

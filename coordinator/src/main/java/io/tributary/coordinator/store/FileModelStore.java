@@ -236,6 +236,8 @@ public final class FileModelStore implements ModelStore {
   public CompletableFuture<Void> fold(ModelReference base, List<FoldInput> updates) {
     return lane.perform(
         () -> {
+          examined = Optional.empty(); // the head has been on the disk for a whole round
+          ledger.head(job.runId()).ifPresent(this::requireSound);
           if (remote != null) {
             RemoteSum.Sum sum = remote.of(base, updates);
             fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step(base));
