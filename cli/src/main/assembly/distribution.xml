@@ -39,6 +39,10 @@
       <outputDirectory>deploy</outputDirectory>
     </fileSet>
     <fileSet>
+      <directory>src/main/dist/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
+    <fileSet>
       <directory>src/main/dist/bin</directory>
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
@@ -75,6 +79,8 @@
       <directory>..</directory>
       <outputDirectory>/</outputDirectory>
       <includes>
+        <include>CHANGELOG.md</include>
+        <include>CONTRIBUTING.md</include>
         <include>LICENSE</include>
         <include>README.md</include>
         <include>SECURITY.md</include>
