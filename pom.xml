@@ -439,6 +439,8 @@
             <compilerArgs>
               <!-- classfile: Commons CSV names an annotation that it does not bring along. -->
               <arg>-Xlint:all,-processing,-serial,-options,-classfile${lint.extra}</arg>
+              <!-- What would fail the javadoc of a release fails every build. -->
+              <arg>-Xdoclint:all/protected,-missing</arg>
               <arg>-Werror</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>

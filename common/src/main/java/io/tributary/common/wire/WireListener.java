@@ -38,7 +38,7 @@ public interface WireListener {
   }
 
   /**
-   * A message is about to be sent, on the sender's thread. A {@link UserErrorException} ends the
+   * A message is about to be sent, on the sender's thread. A {@code UserErrorException} ends the
    * connection instead.
    */
   default void sending(Envelope message) {}
