@@ -40,18 +40,33 @@ class DocumentsTest {
 
   @Test
   void linksBetweenDocumentsLeadSomewhere() throws IOException {
-    List<Path> documents = new ArrayList<>(List.of(Path.of("..", "README.md")));
+    List<Path> documents = new ArrayList<>();
+    for (String name : List.of("README", "CHANGELOG", "CONTRIBUTING", "SECURITY")) {
+      documents.add(Path.of("..", name + ".md"));
+    }
     try (Stream<Path> below = Files.walk(DOCS)) {
       below.filter(file -> file.toString().endsWith(".md")).sorted().forEach(documents::add);
     }
     assertThat(documents).hasSizeGreaterThan(30);
     for (Path document : documents) {
       Matcher link =
-          Pattern.compile("\\]\\(([^)#:]+)(#[^)]*)?\\)").matcher(Files.readString(document));
+          Pattern.compile("\\]\\(([^)#:]*)(?:#([^)]*))?\\)").matcher(Files.readString(document));
       while (link.find()) {
-        assertThat(document.resolveSibling(link.group(1))).as("linked in %s", document).exists();
+        Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
+        assertThat(target).as("linked in %s", document).exists();
+        if (link.group(2) != null) {
+          assertThat(anchors(target)).as("%s in %s", link.group(), document).contains(link.group(2));
+        }
       }
     }
+  }
+
+  private static List<String> anchors(Path document) throws IOException {
+    return Files.readAllLines(document).stream()
+        .filter(line -> line.matches("#+ .*"))
+        .map(line -> line.toLowerCase(Locale.ROOT).replaceAll("^#+ |[^\\p{L}\\d _-]", ""))
+        .map(heading -> heading.replace(' ', '-'))
+        .toList();
   }
 
   @Test

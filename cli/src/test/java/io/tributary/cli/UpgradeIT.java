@@ -22,6 +22,12 @@ class UpgradeIT {
   /** Until there is a release: the last commit without stewards, roles and audit. */
   private static final String BEFORE = "179d1873";
 
+  /** A shell word for the commit that is upgraded from; -Dtributary.before names another. */
+  private static final String OLD =
+      System.getProperty(
+          "tributary.before",
+          "$(git describe --tags --abbrev=0 --match 'v*' HEAD^ || echo " + BEFORE + ")");
+
   private static final Path TODAY =
       Path.of(System.getProperty("tributary.dist"), "bin", "tributary");
 
@@ -61,11 +67,7 @@ class UpgradeIT {
   @Test
   void bothVersionsTrainTogetherAndAStewardIsAskedByEither() throws Exception {
     assumeTrue(
-        shell(
-                "cd \"$checkout\"; git archive --prefix=old/ -o \"$OLDPWD/old.tar\" $(git describe --tags --abbrev=0 --match 'v*' HEAD^ || echo "
-                    + BEFORE
-                    + ")")
-            == 0,
+        shell("cd \"$checkout\"; git archive --prefix=old/ -o \"$OLDPWD/old.tar\" " + OLD) == 0,
         "this checkout has no history");
     succeeds("tar -xf old.tar; cd old; ./tributary --version");
     succeeds(
@@ -85,11 +87,13 @@ class UpgradeIT {
         }
         train "$old" first
 
-        # The old coordinator does not ask: it offers. The site must refuse by itself.
-        sed 's/^name: .*/name: unapproved/; s/cohort: 2/cohort: 2, quorum: 1/' job.yaml > other.yaml
-        "$old" coordinator start --config coordinator.yaml --job other.yaml
-        "$new" audit show --config north.yaml --with refused-task unapproved | grep 'has not decided'
-        test -z "$("$new" audit show --config north.yaml --with took-task unapproved)"
+        # A coordinator without audit does not ask: it offers. The site must refuse by itself.
+        if ! "$old" --help | grep '^  audit '; then
+          sed 's/^name: .*/name: unapproved/; s/cohort: 2/cohort: 2, quorum: 1/' job.yaml > other.yaml
+          "$old" coordinator start --config coordinator.yaml --job other.yaml
+          "$new" audit show --config north.yaml --with refused-task unapproved | grep 'has not decided'
+          test -z "$("$new" audit show --config north.yaml --with took-task unapproved)"
+        fi
 
         train "$new" second
         kill $south; wait $south || true
@@ -97,6 +101,12 @@ class UpgradeIT {
         train "$new" third
         test $(sort -u models | wc -l) = 1
         "$new" client receipts verify --config south.yaml
+
+        # What the old version has signed and published is still good.
+        "$new" log verify first --config coordinator.yaml
+        "$old" predict --model south-home/finished/first.* --data new.csv > old.answers
+        "$new" predict --model south-home/finished/first.* --data new.csv > new.answers
+        test -s new.answers; cmp old.answers new.answers
         """);
   }
 }
