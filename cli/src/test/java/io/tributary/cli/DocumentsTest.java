@@ -55,7 +55,9 @@ class DocumentsTest {
         Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
         assertThat(target).as("linked in %s", document).exists();
         if (link.group(2) != null) {
-          assertThat(anchors(target)).as("%s in %s", link.group(), document).contains(link.group(2));
+          assertThat(anchors(target))
+              .as("%s in %s", link.group(), document)
+              .contains(link.group(2));
         }
       }
     }
