@@ -147,8 +147,9 @@ public final class NaiveTransformer {
   private double[] embed(double[] p, int token, int position) {
     int d = config.width();
     double[] x = new double[d];
+    int tokens = at(ModelTensors.TOKEN_EMBEDDING);
     for (int i = 0; i < d; i++) {
-      double value = p[at(ModelTensors.TOKEN_EMBEDDING) + token * d + i];
+      double value = p[tokens + token * d + i];
       if (config.position().kind() == PositionRules.Kind.LEARNED) {
         value += p[at(ModelTensors.POSITION_EMBEDDING) + position * d + i];
       } else if (config.position().kind() == PositionRules.Kind.SINUSOIDAL) {
@@ -169,11 +170,12 @@ public final class NaiveTransformer {
       return linear(p, x, ModelTensors.HEAD);
     }
     int d = config.width();
+    int tokens = at(ModelTensors.TOKEN_EMBEDDING);
     double[][] logits = new double[x.length][config.vocabularySize()];
     for (int t = 0; t < x.length; t++) {
       for (int v = 0; v < config.vocabularySize(); v++) {
         for (int i = 0; i < d; i++) {
-          logits[t][v] += x[t][i] * p[at(ModelTensors.TOKEN_EMBEDDING) + v * d + i];
+          logits[t][v] += x[t][i] * p[tokens + v * d + i];
         }
       }
     }
@@ -313,7 +315,7 @@ public final class NaiveTransformer {
   static double normalDistribution(double x) {
     double sum = x;
     double term = x;
-    for (int i = 3; i < 200; i += 2) {
+    for (int i = 3; i < 200 && sum + term != sum; i += 2) {
       term *= x * x / i;
       sum += term;
     }
@@ -476,6 +478,8 @@ public final class NaiveTransformer {
   private double[][] norm(double[] p, double[][] x, String name) {
     double[][] out = new double[x.length][];
     boolean centred = config.norm().kind() == NormRules.Kind.LAYER_NORM;
+    int gain = at(ModelTensors.gain(name));
+    int bias = centred ? at(ModelTensors.bias(name)) : 0;
     for (int t = 0; t < x.length; t++) {
       int d = x[t].length;
       double mean = 0;
@@ -489,10 +493,8 @@ public final class NaiveTransformer {
       out[t] = new double[d];
       for (int i = 0; i < d; i++) {
         out[t][i] =
-            (x[t][i] - mean)
-                    / Math.sqrt(square + config.norm().epsilon())
-                    * p[at(ModelTensors.gain(name)) + i]
-                + (centred ? p[at(ModelTensors.bias(name)) + i] : 0);
+            (x[t][i] - mean) / Math.sqrt(square + config.norm().epsilon()) * p[gain + i]
+                + (centred ? p[bias + i] : 0);
       }
     }
     return out;
@@ -522,12 +524,17 @@ public final class NaiveTransformer {
 
   private static double[][] product(double[] p, double[][] x, TensorSpec matrix) {
     int columns = matrix.shape().get(1);
-    double[][] out = new double[x.length][columns];
+    int from = (int) matrix.offset();
+    double[][] out = new double[x.length][];
     for (int t = 0; t < x.length; t++) {
+      double[] in = x[t];
+      out[t] = new double[columns];
       for (int j = 0; j < columns; j++) {
-        for (int i = 0; i < x[t].length; i++) {
-          out[t][j] += x[t][i] * p[(int) matrix.offset() + i * columns + j];
+        double sum = 0;
+        for (int i = 0; i < in.length; i++) {
+          sum += in[i] * p[from + i * columns + j];
         }
+        out[t][j] = sum;
       }
     }
     return out;

@@ -15,10 +15,11 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -35,11 +36,25 @@ class MiniLmImportTest {
   private static PretrainedModel model;
   private static TextTokenizer tokenizer;
 
+  /** What ONNX Runtime computes for each of the sentences. */
+  private static final Map<String, double[]> THEIRS = new HashMap<>();
+
   @BeforeAll
-  static void importIt() throws IOException {
+  static void importIt() throws Exception {
     model = PretrainedImport.read(MiniLm.jar(), ImportOptions.DEFAULTS);
     model.write(directory.resolve("model"));
     tokenizer = HuggingFaceTextTokenizer.open(directory.resolve("model/tokenizer.json"));
+    try (ModelArchive archive = ModelArchive.open(MiniLm.jar());
+        OrtEnvironment environment = OrtEnvironment.getEnvironment();
+        OrtSession.SessionOptions options = new OrtSession.SessionOptions()) {
+      options.setIntraOpNumThreads(1); // more threads spin while they wait for a busy core
+      try (OrtSession session = environment.createSession(archive.model().toString(), options)) {
+        for (String sentence : MiniLm.SENTENCES) {
+          TokenWindow window = TokenWindow.of(tokenizer, 128, sentence);
+          THEIRS.put(sentence, OnnxSentences.embedding(environment, session, window));
+        }
+      }
+    }
   }
 
   @AfterAll
@@ -70,22 +85,14 @@ class MiniLmImportTest {
   }
 
   @Test
-  void sentenceEmbeddingsAgreeWithOnnxRuntime() throws Exception {
+  void sentenceEmbeddingsAgreeWithOnnxRuntime() {
     NaiveEncoder encoder = new NaiveEncoder(model.config(), model.weights());
-    try (ModelArchive archive = ModelArchive.open(MiniLm.jar());
-        OrtEnvironment environment = OrtEnvironment.getEnvironment();
-        OrtSession session = environment.createSession(archive.model().toString())) {
-      assertThat(MiniLm.SENTENCES).hasSizeGreaterThanOrEqualTo(20);
-      for (String sentence : MiniLm.SENTENCES) {
-        TokenWindow window = TokenWindow.of(tokenizer, 128, sentence);
-        int[] ids = Arrays.copyOf(window.ids(), window.present());
-        double[] ours = encoder.embedding(ids);
-        double[] theirs = OnnxSentences.embedding(environment, session, window);
-        for (int i = 0; i < ours.length; i++) {
-          assertThat(ours[i])
-              .as("%s, dimension %d", sentence, i)
-              .isCloseTo(theirs[i], within(1e-5));
-        }
+    assertThat(MiniLm.SENTENCES).hasSizeGreaterThanOrEqualTo(20);
+    for (String sentence : MiniLm.SENTENCES) {
+      double[] ours = encoder.embedding(ids(sentence));
+      double[] theirs = THEIRS.get(sentence);
+      for (int i = 0; i < ours.length; i++) {
+        assertThat(ours[i]).as("%s, dimension %d", sentence, i).isCloseTo(theirs[i], within(1e-5));
       }
     }
   }
@@ -104,10 +111,7 @@ class MiniLmImportTest {
         pooled.weights()[classifier + row * width + column] = row == column ? 1 : 0;
       }
     }
-    try (ModelArchive archive = ModelArchive.open(MiniLm.jar());
-        OrtEnvironment environment = OrtEnvironment.getEnvironment();
-        OrtSession session = environment.createSession(archive.model().toString());
-        LanguageModelEngine engine = ModelEngines.open(pooled.config(), BATCH, false)) {
+    try (LanguageModelEngine engine = ModelEngines.open(pooled.config(), BATCH, false)) {
       TokenBatch batch = TokenBatch.of(pooled.config(), BATCH);
       for (int first = 0; first < MiniLm.SENTENCES.size(); first += BATCH) {
         int count = Math.min(BATCH, MiniLm.SENTENCES.size() - first);
@@ -124,7 +128,7 @@ class MiniLmImportTest {
         float[] means = engine.logits(pooled.weights(), batch);
         for (int i = 0; i < count; i++) {
           double[] ours = normalised(means, i * width, width);
-          double[] theirs = OnnxSentences.embedding(environment, session, filled.get(i));
+          double[] theirs = THEIRS.get(MiniLm.SENTENCES.get(first + i));
           for (int j = 0; j < width; j++) {
             assertThat(ours[j])
                 .as("sentence %d, dimension %d", first + i, j)

@@ -5,6 +5,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -99,20 +100,27 @@ final class NaiveEncoder {
 
   private double[][] linear(double[][] x, String name) {
     TensorSpec matrix = layout.tensor(ModelTensors.weight(name));
+    String bias = ModelTensors.bias(name);
     int out = matrix.shape().get(1);
     double[][] y = new double[x.length][out];
-    for (int t = 0; t < x.length; t++) {
-      for (int o = 0; o < out; o++) {
-        y[t][o] = at(ModelTensors.bias(name), o);
-      }
-      for (int i = 0; i < x[t].length; i++) {
-        int row = (int) matrix.offset() + i * out;
-        for (int o = 0; o < out; o++) {
-          y[t][o] += x[t][i] * weights[row + o];
-        }
+    double[] row = new double[out];
+    for (double[] each : y) {
+      Arrays.setAll(each, o -> at(bias, o));
+    }
+    for (int i = 0; i < x[0].length; i++) {
+      int from = (int) matrix.offset() + i * out;
+      Arrays.setAll(row, o -> weights[from + o]);
+      for (int t = 0; t < x.length; t++) {
+        add(y[t], x[t][i], row);
       }
     }
     return y;
+  }
+
+  private static void add(double[] sum, double factor, double[] row) {
+    for (int o = 0; o < row.length; o++) {
+      sum[o] += factor * row[o];
+    }
   }
 
   private double[][] norm(double[][] x, String name) {
@@ -160,7 +168,7 @@ final class NaiveEncoder {
     }
     double term = x;
     double sum = x;
-    for (int n = 1; n < 120; n++) {
+    for (int n = 1; n < 120 && sum + term != sum; n++) {
       term *= -x * x / n;
       sum += term / (2 * n + 1);
     }

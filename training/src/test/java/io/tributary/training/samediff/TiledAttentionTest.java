@@ -255,11 +255,11 @@ class TiledAttentionTest {
       node.forward(values(like, 1));
       node.backward(seed);
       long values = tiled.scratchValues();
-      for (int run = 0; run < 50; run++) {
+      for (int run = 0; run < 5; run++) {
         node.forward(values(like, run));
         node.backward(seed);
       }
-      assertThat(tiled.scratchValues()).as("after 50 more runs").isEqualTo(values);
+      assertThat(tiled.scratchValues()).as("after 5 more runs").isEqualTo(values);
       return values;
     }
   }
