@@ -113,14 +113,10 @@ class SimulateIT {
     return data;
   }
 
-  @Test
-  void aSimulatedRunGivesTheDeployedRunsModelBitForBit() throws Exception {
-    givesTheDeployedRunsModel(1);
-  }
-
+  /** FederationIT compares a plain job with one thread in every build. */
   @Test
   @Tag("slow")
-  void soDoesOneWithAnotherNumberOfThreads() throws Exception {
+  void aSimulatedRunWithTwoThreadsGivesTheDeployedRunsModelBitForBit() throws Exception {
     givesTheDeployedRunsModel(2);
   }
 

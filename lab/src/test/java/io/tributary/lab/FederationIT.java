@@ -2,6 +2,7 @@ package io.tributary.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -58,17 +59,6 @@ class FederationIT {
 
   private static Path distribution() {
     return Path.of(System.getProperty("tributary.dist"));
-  }
-
-  private static Launcher strange(String kind) {
-    return new Launcher(
-        List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx64m",
-            "-cp",
-            System.getProperty("java.class.path"),
-            StrangeSite.class.getName(),
-            kind));
   }
 
   private JobSpec job(String yaml) throws IOException {
@@ -137,7 +127,11 @@ class FederationIT {
         new LocalFederation(
             home,
             Launcher.of(distribution()),
-            Map.of("liar", strange("nan"), "silent", strange("silent")))) {
+            Map.of(
+                "liar",
+                TestPrograms.launcher(StrangeSite.class, "nan"),
+                "silent",
+                TestPrograms.launcher(StrangeSite.class, "silent")))) {
       ManagedProcess coordinator = federation.startCoordinator();
       for (String site : home.sites()) {
         federation.startSite(site);
@@ -195,15 +189,10 @@ class FederationIT {
   }
 
   @Test
-  void neitherASecondCoordinatorNorAStopInTheMiddleChangesTheModel() throws Exception {
+  void theModelIsTheSimulatedOneBitForBitDespiteASecondCoordinatorAndAStop() throws Exception {
     JobSpec job = job(JOB.formatted(5, 3, 3, 600_000).replace(": 40", ": 10"));
-    String undisturbed;
-    try (LocalFederation federation = threeSites("undisturbed", job)) {
-      federation.startCoordinator();
-      startSites(federation, "fox", "hare", "owl");
-      undisturbed = summary(federation).modelDigest();
-    }
-    try (LocalFederation federation = threeSites("disturbed", job);
+    JsonNode simulated = simulated("fox", "hare", "owl");
+    try (LocalFederation federation = threeSites(job);
         LocalFederation intruder =
             new LocalFederation(federation.home(), Launcher.of(distribution()))) {
       ManagedProcess first = federation.startCoordinator();
@@ -221,15 +210,41 @@ class FederationIT {
       federation.startCoordinator();
       JobSummary summary = summary(federation);
       assertThat(summary.rounds()).isEqualTo(5);
-      assertThat(summary.modelDigest()).isEqualTo(undisturbed);
+      assertThat(summary.isCompleted()).isTrue();
+      assertThat(summary.modelDigest()).isEqualTo(simulated.path("modelDigest").asText());
+      assertThat(summary.heldOutLossFinal()).isEqualTo(simulated.path("finalLoss").asDouble());
       endBy(federation, "fox", "hare", "owl");
     }
   }
 
-  private LocalFederation threeSites(String name, JobSpec job) throws IOException {
+  /** What {@code tributary simulate} makes of the job and the texts of these sites. */
+  private JsonNode simulated(String... sites) throws IOException, InterruptedException {
+    Path data = Files.createDirectory(directory.resolve("data"));
+    for (Map.Entry<String, byte[]> text : texts(sites).entrySet()) {
+      Files.write(data.resolve(text.getKey() + ".txt"), text.getValue());
+    }
+    Process process =
+        new ProcessBuilder(
+                distribution().resolve("bin/tributary").toString(),
+                "simulate",
+                "--job=" + directory.resolve("given-job.yaml"),
+                "--data=" + data,
+                "--partition=by-file",
+                "--sites=" + sites.length,
+                "--threads=1",
+                "--out=" + directory.resolve("simulated"),
+                "--output=json")
+            .redirectErrorStream(true)
+            .start();
+    List<String> said = process.inputReader(StandardCharsets.UTF_8).lines().toList();
+    assertThat(process.waitFor()).as("%s", said).isZero();
+    return new ObjectMapper().readTree(said.get(said.size() - 1));
+  }
+
+  private LocalFederation threeSites(JobSpec job) throws IOException {
     FederationHome home =
         FederationHome.create(
-            directory.resolve(name),
+            directory.resolve("federation"),
             job,
             texts("fox", "hare", "owl"),
             LoopbackPort.free(),

@@ -7,12 +7,11 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.lab.TestPrograms;
 import io.tributary.simulation.FederationHome;
-import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * One run of a small job by real processes over real TLS, during which any of them may be killed
@@ -73,23 +71,7 @@ final class KillCampaign implements AutoCloseable {
                 port,
                 Clock.systemUTC())
             : FederationHome.create(directory, job, texts, port, Clock.systemUTC());
-    this.federation =
-        new LocalFederation(
-            home,
-            new Launcher(
-                List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-Xmx64m",
-                    "-XX:+UseSerialGC",
-                    "-XX:TieredStopAtLevel=1",
-                    // As the launcher starts them: loading classes is most of a short life.
-                    "-XX:SharedArchiveFile=" + distributed(".jsa"),
-                    "-Xlog:disable",
-                    "-cp",
-                    distributed(".jar")
-                        + File.pathSeparator
-                        + System.getProperty("java.class.path"),
-                    KillableMain.class.getName())));
+    this.federation = new LocalFederation(home, TestPrograms.launcher(KillableMain.class));
   }
 
   /**
@@ -252,16 +234,5 @@ final class KillCampaign implements AutoCloseable {
   @Override
   public void close() {
     federation.close();
-  }
-
-  private static String distributed(String ending) throws IOException {
-    try (Stream<Path> files =
-        Files.list(Path.of(System.getProperty("tributary.dist"), "lib").normalize())) {
-      return files
-          .map(Path::toString)
-          .filter(name -> name.endsWith(ending))
-          .sorted()
-          .collect(Collectors.joining(File.pathSeparator));
-    }
   }
 }
