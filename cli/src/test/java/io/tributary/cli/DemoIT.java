@@ -19,17 +19,30 @@ import org.junit.jupiter.api.io.TempDir;
 /** The demo as a user starts it: small, and interrupted. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class DemoIT {
+  private static final Path DISTRIBUTION = Path.of(System.getProperty("tributary.dist"));
+  private static final Path LAUNCHER = DISTRIBUTION.resolve("bin/tributary");
+
   @TempDir Path directory;
   private boolean small = true;
 
   private Process demo(Path output, String... options) throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("tributary.dist"), "bin", "tributary").toString());
+    command.add(LAUNCHER.toString());
     command.addAll(List.of("demo", "shakespeare"));
     command.addAll(List.of(options));
     ProcessBuilder builder = new ProcessBuilder(command);
     if (small) {
-      SmallDemos.shrink(builder, directory, "shakespeare.yaml", "epochs: 1", "steps: 40");
+      String job = Files.readString(DISTRIBUTION.resolve("jobs/shakespeare.yaml"));
+      assertThat(job).contains("epochs: 1");
+      Path other = directory.resolve("distribution");
+      Files.writeString(
+          Files.createDirectories(other.resolve("jobs")).resolve("shakespeare.yaml"),
+          job.replace("epochs: 1", "steps: 40"));
+      Files.createSymbolicLink(
+          Files.createDirectory(other.resolve("bin")).resolve("tributary"), LAUNCHER);
+      builder
+          .environment()
+          .merge("TRIBUTARY_JAVA_OPTS", " -Dtributary.dist=" + other, String::concat);
     }
     return builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
   }
@@ -83,7 +96,7 @@ class DemoIT {
     Path output = directory.resolve("generated");
     Process process =
         new ProcessBuilder(
-                Path.of(System.getProperty("tributary.dist"), "bin", "tributary").toString(),
+                LAUNCHER.toString(),
                 "generate",
                 "--model",
                 models,
@@ -101,13 +114,13 @@ class DemoIT {
   @Test
   void anInterruptLeavesNoProcessAndNoTemporaryFilesBehind() throws Exception {
     Path output = directory.resolve("out");
-    Process process = demo(output, "--sites", "4", "--no-baseline");
+    Process process = demo(output, "--sites", "2", "--no-kill", "--no-baseline");
     // Wait until the first round shows that all processes are at work.
     while (process.isAlive() && !Files.readString(output).contains("\n    0 ")) {
       TimeUnit.MILLISECONDS.sleep(50); // polling another process's output; nothing to wait on
     }
     List<ProcessHandle> children = process.descendants().toList();
-    assertThat(children).as(Files.readString(output)).hasSize(5);
+    assertThat(children).as(Files.readString(output)).hasSize(3);
     process.destroy();
     assertThat(process.waitFor(120, TimeUnit.SECONDS)).isTrue();
     for (ProcessHandle child : children) {

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,6 @@ class SpamDemoIT {
               + " dollars.");
 
   @TempDir private Path directory;
-  private boolean small = true;
 
   private static Path jar() throws Exception {
     String url = SpamDemoIT.class.getResource("/all-minilm-l6-v2.onnx").getPath();
@@ -67,10 +65,6 @@ class SpamDemoIT {
     command.addAll(List.of("demo", "spam"));
     command.addAll(options);
     ProcessBuilder builder = new ProcessBuilder(command);
-    if (small) {
-      SmallDemos.shrink(
-          builder, directory, "spam.yaml", "context-length: 128", "context-length: 32");
-    }
     // It hashes 90 MB many times, and only the optimizing compiler does that fast.
     builder.environment().merge("TRIBUTARY_JAVA_OPTS", " -XX:TieredStopAtLevel=4", String::concat);
     return builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
@@ -117,13 +111,6 @@ class SpamDemoIT {
     assertThat(json.path("perSite").findValuesAsText("macroF1Final"))
         .as("only where both kinds are held out")
         .hasSizeLessThanOrEqualTo(1);
-  }
-
-  @Test
-  @Tag("slow")
-  void soItDoesWithTheJobAsItIsShipped() throws Exception {
-    small = false;
-    learnsAcrossSitesThatSeeOneKindEach();
   }
 
   @Test
