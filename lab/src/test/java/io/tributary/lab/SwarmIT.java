@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class SwarmIT {
   /** A leak is then reported where it is found; the swarm looks for it in its coordinator's log. */
-  private static final String WATCH_EVERY_BUFFER = "-Dio.netty.leakDetection.level=paranoid";
+  private static final String WATCH_EVERY_BUFFER =
+      System.getenv().getOrDefault("TRIBUTARY_JAVA_OPTS", "")
+          + " -Dio.netty.leakDetection.level=paranoid";
 
   private static final int CLIENTS = 4;
   private static final int ROUNDS = 2;
@@ -102,26 +105,35 @@ class SwarmIT {
     }
   }
 
-  /** What a rule computes is its own test's business; here, that a round of it goes through. */
+  /**
+   * What a rule computes is its own test's business; here, that a round of it goes through. Rules
+   * and optimizers do not know each other, so each run tries one of both.
+   */
   @TestFactory
   @Tag("slow")
   Stream<DynamicTest> everyRuleAndEveryOptimizerCommitsARound() {
-    return Stream.concat(
-        AggregationRules.names().stream().map(rule -> commits("rule", rule, "--rule", rule)),
-        ServerRules.names().stream()
-            .filter(optimizer -> !optimizer.equals("sgd"))
-            .map(each -> commits("optimizer", each, "--optimizer", each)));
+    List<String> rules = AggregationRules.names();
+    List<String> optimizers = ServerRules.names();
+    return IntStream.range(0, Math.max(rules.size(), optimizers.size()))
+        .mapToObj(i -> commits(rules.get(i % rules.size()), optimizers.get(i % optimizers.size())));
   }
 
-  private DynamicTest commits(String key, String value, String option, String name) {
+  private DynamicTest commits(String rule, String optimizer) {
     return DynamicTest.dynamicTest(
-        value,
+        rule + ", " + optimizer,
         () -> {
           // Five clients, so that krum may believe one of them hostile.
-          Ran ran = swarm("--clients", "5", "--rounds", "1", "--warmup-rounds", "0", option, name);
+          Ran ran =
+              swarm(
+                  "--clients=5",
+                  "--rounds=1",
+                  "--warmup-rounds=0",
+                  "--rule=" + rule,
+                  "--optimizer=" + optimizer);
           assertThat(ran.exitCode()).as(ran.all()).isZero();
           assertThat(ran.all()).doesNotContain("LEAK");
-          assertThat(ran.json().path(key).asText()).isEqualTo(value);
+          assertThat(ran.json().path("rule").asText()).isEqualTo(rule);
+          assertThat(ran.json().path("optimizer").asText()).isEqualTo(optimizer);
           assertThat(ran.json().path("receipts").asInt()).isEqualTo(5);
         });
   }

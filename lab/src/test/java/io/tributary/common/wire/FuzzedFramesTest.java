@@ -17,7 +17,9 @@ class FuzzedFramesTest {
   @Test
   @Tag("slow")
   void aMillionFuzzedFramesThrowNothingAndLeakNothing() {
-    UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
+    // Without Netty's leak detector, which takes a stack trace at every access: the bytes are
+    // counted.
+    UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, true);
     FrameFuzzer fuzzer = new FrameFuzzer(1, "run.0badcafe");
     Map<String, Integer> ends = new TreeMap<>();
     for (int i = 0; i < 1_000_000; i++) {

@@ -60,18 +60,23 @@ class WireDocumentTest {
   private static final String PROGRAM = "0".repeat(64);
 
   @TempDir static Path home;
+  private static CertificateAuthority authority;
   private static Path certificates;
   private static CoordinatorServer coordinator;
 
   @BeforeAll
   static void start() {
-    CertificateAuthority authority = CertificateAuthority.local(home.resolve("certs"));
-    SiteName name = new SiteName("raw");
-    var unused = authority.issueSite(name, false);
-    certificates = authority.siteDirectory(name);
+    authority = CertificateAuthority.local(home.resolve("certs"));
+    certificates = issued("raw");
     coordinator =
         CoordinatorServer.start(
             CoordinatorConfig.local(home.resolve("certs"), home.resolve("coordinator")));
+  }
+
+  private static Path issued(String site) {
+    SiteName name = new SiteName(site);
+    var unused = authority.issueSite(name, false);
+    return authority.siteDirectory(name);
   }
 
   @AfterAll
@@ -321,7 +326,10 @@ class WireDocumentTest {
             """
                 .formatted(name, PROGRAM));
     CompletableFuture<JobSummary> run;
-    try (RawSite site = welcomed()) {
+    // A site of its own: one that has often broken the protocol gets no task for 30 seconds.
+    try (RawSite site = RawSite.connect(coordinator.port(), issued(name), "tributary/1")) {
+      site.send(HELLO.toBuilder().setHello(HELLO.getHello().toBuilder().setSiteName(name)).build());
+      assertThat(site.receive().hasWelcome()).isTrue();
       run = coordinator.run(job);
       TaskKey evaluation = accept(site, TaskKind.TASK_KIND_EVALUATE);
       site.send(
