@@ -80,8 +80,13 @@
     <tests.tries>250</tests.tries>
     <!-- Tests and their processes live for seconds: the optimizing compiler costs more than it gains,
          but for the hottest loops. -->
-    <tests.jvm>-XX:+UseSerialGC -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000</tests.jvm>
+    <tests.jit>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000</tests.jit>
+    <tests.jvm>-XX:+UseSerialGC ${tests.jit}</tests.jvm>
     <tests.processes.jvm>-XX:TieredStopAtLevel=1</tests.processes.jvm>
+    <!-- Test classes at a time. Each JVM compiles the same code again, so a module that is built
+         beside another one has one. Tests of real processes often wait. -->
+    <tests.forks>2</tests.forks>
+    <tests.processes.forks>3</tests.processes.forks>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
   </properties>
 
@@ -459,7 +464,7 @@
           <version>3.5.4</version>
           <configuration>
             <!-- Most tests keep one core busy; none may depend on being alone. -->
-            <forkCount>2</forkCount>
+            <forkCount>${tests.forks}</forkCount>
             <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
@@ -478,7 +483,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <forkCount>2</forkCount>
+            <forkCount>${tests.processes.forks}</forkCount>
             <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
@@ -695,6 +700,7 @@
         <tests.tries>2000</tests.tries>
         <!-- Processes run as they do for users. -->
         <tests.processes.jvm>-XX:TieredStopAtLevel=4</tests.processes.jvm>
+        <tests.processes.forks>2</tests.processes.forks>
       </properties>
     </profile>
     <profile>

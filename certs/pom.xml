@@ -10,6 +10,10 @@
   <name>Tributary certs</name>
   <description>Certificate authority: root, coordinator, receipt signer and site certificates (Bouncy Castle).</description>
 
+  <properties>
+    <tests.forks>1</tests.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tributary</groupId>

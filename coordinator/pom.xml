@@ -10,6 +10,10 @@
   <name>Tributary coordinator</name>
   <description>Jobs, rounds, ledger, storage, server. No ND4J.</description>
 
+  <properties>
+    <tests.forks>1</tests.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tributary</groupId>

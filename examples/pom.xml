@@ -11,6 +11,7 @@
   <description>Runnable examples on real data.</description>
 
   <properties>
+    <tests.forks>1</tests.forks>
     <!-- No library. -->
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

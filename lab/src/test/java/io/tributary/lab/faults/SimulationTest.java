@@ -41,6 +41,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
+  @Tag("repeats")
   void everyPromiseIsKeptInTenTimesAsMany() throws InterruptedException {
     play(SCHEDULES + 1, 10 * SCHEDULES);
   }
@@ -52,6 +53,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
+  @Tag("repeats")
   void everyPromiseIsKeptWithMasksInTenTimesAsMany() throws InterruptedException {
     play(-10 * SCHEDULES / 16, -1);
   }
