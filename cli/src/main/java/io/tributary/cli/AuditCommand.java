@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
     subcommands = {AuditCommand.Show.class, AuditCommand.Verify.class})
 final class AuditCommand extends Noun {
   abstract static class Question extends CoordinatorQuestion {
-    @Option(names = "--certs", description = "That of the coordinator's `certs` commands.")
+    @Option(names = "--certs", description = "Read the audit of the coordinator's `certs` commands.")
     private boolean certificates;
 
     @Option(
@@ -70,7 +70,7 @@ final class AuditCommand extends Noun {
         names = "--with",
         arity = "1..*",
         paramLabel = "WORD",
-        description = "Only lines that contain all these.")
+        description = "Show only lines that contain all these words.")
     private List<String> words = List.of();
 
     @Override
@@ -124,7 +124,7 @@ final class AuditCommand extends Noun {
       name = "verify",
       description = {
         "Check that no line was changed, added or taken out. --config may be a site's file too.",
-        "Only a hash that you keep elsewhere shows that the end was cut off, or that all was written anew."
+        "To find out whether the end was cut off, or all was written anew, you need" + " --head."
       },
       footer = {"", "Example:", "  tributary audit verify --config site.yaml --head HASH"})
   static final class Verify extends Question {
@@ -133,7 +133,7 @@ final class AuditCommand extends Noun {
     @Option(
         names = "--head",
         paramLabel = "HASH",
-        description = "What an earlier verify printed: its line must still be there.")
+        description = "The hash that an earlier verify printed. Its line must still be there.")
     private String head;
 
     @Option(
@@ -155,7 +155,7 @@ final class AuditCommand extends Noun {
           page -> {
             if (!page.whole()) {
               throw UserErrorException.refused(
-                  "a steward sees only the lines of his site, and cannot verify the chain: ask an auditor");
+                  "a steward sees only the lines of one site, and cannot verify the chain: ask" + " an auditor");
             }
             for (String line : page.lines()) {
               lines++;

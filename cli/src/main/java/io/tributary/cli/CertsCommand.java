@@ -63,7 +63,7 @@ final class CertsCommand extends Noun {
     @Option(
         names = "--dir",
         defaultValue = "pki",
-        description = "Directory of the authority. Default: ${DEFAULT-VALUE}.")
+        description = "The directory of `certs init`. Default: ${DEFAULT-VALUE}.")
     Path directory;
 
     /** With the usual lives, and the root's key in the directory, where these are null. */
@@ -136,8 +136,7 @@ final class CertsCommand extends Noun {
   @Command(
       name = "init",
       description =
-          "Make a root, the issuer of sites, the coordinator's certificate and the receipt"
-              + " signer's. Once a federation.",
+          "Make the certificates of a new federation: root, issuer, coordinator and" + " receipt signer. Run it once.",
       footer = {
         "",
         "Example: a coordinator that sites reach as fed.example.org:",
@@ -148,8 +147,7 @@ final class CertsCommand extends Noun {
         names = "--root-key",
         paramLabel = "FILE",
         description =
-            "Where the root's key goes, such as a stick that is then locked away. Default:"
-                + " DIR/ca-key.pem.")
+            "Where to write the root's key, such as a USB stick. Default: DIR/ca-key.pem.")
     private Path rootKey;
 
     @Option(
@@ -162,7 +160,7 @@ final class CertsCommand extends Noun {
     @Option(
         names = "--days",
         description =
-            "Days for which the coordinator's and signer's are valid. Default: ${DEFAULT-VALUE}.")
+            "Days for which the certificates of coordinator and receipt signer are valid." + " Default: ${DEFAULT-VALUE}.")
     private int days = USUAL_DAYS;
 
     @Option(
@@ -201,17 +199,15 @@ final class CertsCommand extends Noun {
   @Command(
       name = "issue",
       description = {
-        "Make a site's key and certificate, for trials on one machine; else use `certs invite`. The"
-            + " site's earlier key is revoked.",
-        "Or make a person's, for `tributary --coordinator HOST`.",
-        "Or renew the coordinator's and the receipt signer's, under the same root: sites keep"
-            + " theirs. The coordinator reads them when it starts."
+        "Make a key and a certificate for a site or a person, or renew the coordinator's.",
+        "An earlier key of that site or person is revoked. --site is for trials on one" + " machine: use `certs invite` for real sites.",
+        "After --coordinator, restart the coordinator. Sites keep their certificates."
       },
       footer = {
         "",
-        "Examples: the directory to hand to site mercy, into pki/sites/mercy; and a coordinator",
-        "that sites reach by one more name:",
+        "Examples:",
         "  tributary certs issue --dir pki --site mercy",
+        "  tributary certs issue --dir pki --operator ada",
         "  tributary certs issue --dir pki --coordinator --host fed.example.org"
       })
   static final class Issue extends Authority {
@@ -232,7 +228,7 @@ final class CertsCommand extends Noun {
 
     @Option(
         names = "--only",
-        description = "With --host: valid for these names alone, not also for the earlier ones.")
+        description = "With --host: drop the earlier names.")
     private boolean only;
 
     @Option(
@@ -246,7 +242,7 @@ final class CertsCommand extends Noun {
         description = "With --coordinator: the root's key. Default: DIR/ca-key.pem.")
     private Path rootKey;
 
-    @Option(names = "--force", description = "Replace a site's or a person's files.")
+    @Option(names = "--force", description = "Replace the files of a site or a person.")
     private boolean force;
 
     /** One of two. */
@@ -254,7 +250,7 @@ final class CertsCommand extends Noun {
       @Option(names = "--site", required = true, description = "Name of the site.")
       private String site;
 
-      @Option(names = "--coordinator", required = true, description = "Renew the coordinator's.")
+      @Option(names = "--coordinator", required = true, description = "Renew the certificates of coordinator and receipt signer.")
       private boolean coordinator;
 
       @Option(
@@ -310,7 +306,7 @@ final class CertsCommand extends Noun {
         Usage.require(
             parts.length == (owner.steward == null ? 1 : 2)
                 && Stream.of(parts).allMatch(part -> SiteName.ifValid(part).isPresent()),
-            "name a person by a-z 0-9 . _ - such as ada; and a steward with his site, such as ada@north");
+            "name a person with a-z 0-9 . _ -, such as ada; name a steward with the site," + " such as ada@north");
         report(
             authority.issuePerson(
                 owner.steward != null
@@ -321,7 +317,7 @@ final class CertsCommand extends Noun {
                 force));
         err()
             .println(
-                "Move this directory to that person's ~/.tributary, as you would a password. An earlier key of this name is revoked.");
+                "Hand this directory over as you would a password. Its place is that person's" + " ~/.tributary. An earlier key of this name is revoked.");
         return 0;
       }
       SiteName name = Usage.checked(() -> new SiteName(owner.site));
@@ -403,8 +399,7 @@ final class CertsCommand extends Noun {
   @Command(
       name = "invite",
       description =
-          "Print the line with which a site joins. It works once, and replaces the site's open"
-              + " invitation.",
+          "Print an invitation: the line for `client join` at a site. It works once, and" + " replaces an earlier invitation of that site.",
       footer = {"", "Example:", "  tributary certs invite --site north"})
   static final class Invite extends Admission {
     @Option(names = "--hours", description = "How long the line works. Default: ${DEFAULT-VALUE}.")
@@ -436,8 +431,7 @@ final class CertsCommand extends Noun {
   @Command(
       name = "request",
       description =
-          "At a site: make its key, and the request that the operator signs. In place of an"
-              + " invitation.",
+          "At a site: make its key, and a request for the operator to sign. Use this in" + " place of an invitation.",
       footer = {"", "Example:", "  tributary certs request --site north"})
   static final class Request extends Verb {
     @Option(names = "--site", required = true, description = "Name of the site.")
@@ -524,7 +518,7 @@ final class CertsCommand extends Noun {
   @Command(
       name = "revoke",
       description = {
-        "Refuse a site's key for good, and withdraw its invitation.",
+        "Refuse the key of a site or a person for good, and withdraw the site's" + " invitation.",
         "With a new invitation the site comes back, with a new key."
       },
       footer = {"", "Example:", "  tributary certs revoke --site north"})
@@ -535,7 +529,7 @@ final class CertsCommand extends Noun {
         description = "Name of the site, or of the person.")
     private String site;
 
-    @Option(names = "--force", description = "Also a site that this directory does not know.")
+    @Option(names = "--force", description = "Revoke also if this directory does not know the site, as after a restore.")
     private boolean force;
 
     @Override

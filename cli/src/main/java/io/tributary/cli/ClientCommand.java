@@ -66,8 +66,7 @@ final class ClientCommand extends Noun {
       name = "start",
       description = {
         "Connect to the coordinator and do its tasks on this site's own data.",
-        "With several files: so many sites in one process, which take turns at training. One that"
-            + " fails leaves the others at work; the exit code is then 1 once all have ended."
+        "Several --config run several sites in one process. They take turns at" + " training. If one fails, the others go on, and the exit code is 1 at the end."
       },
       footer = {
         "",
@@ -159,7 +158,7 @@ final class ClientCommand extends Noun {
         description = "Name or digest of a job that `client jobs` shows.")
     private String offered;
 
-    @Option(names = "--job", description = "Or a job's YAML file.")
+    @Option(names = "--job", description = "A job's YAML file, in place of JOB.")
     private Path job;
 
     @Override
@@ -239,7 +238,7 @@ final class ClientCommand extends Noun {
   @Command(
       name = "approve",
       description =
-          "Let this site work for a job that you have read by `client explain`. One changed byte asks again.",
+          "Let this site work for a job. Read the job with `client explain` first. A" + " changed job needs a new approval.",
       footer = {"", "Example:", "  tributary client approve first-job --config site.yaml"})
   static final class Approve extends Decision {
     @Override
@@ -250,7 +249,7 @@ final class ClientCommand extends Noun {
 
   @Command(
       name = "refuse",
-      description = "Keep this site out of a job, also one that was approved: its work here stops.",
+      description = "Keep this site out of a job. If the job was approved, its work here stops.",
       footer = {
         "",
         "Example:",
@@ -271,8 +270,8 @@ final class ClientCommand extends Noun {
       description = "Report on this site's data, and on what a job would make of it.",
       footer = {
         "",
-        "Nothing is sent. Ends with 0 if all is well or only warnings were found, 1 if the data",
-        "cannot be used as it is, 3 if the site would refuse the job.",
+        "Nothing is sent. Exit 0: all is well, or there are only warnings.",
+        "Exit 1: the data cannot be read. Exit 3: the site would refuse the job.",
         "",
         "Example:",
         "  tributary client data --config site.yaml --job job.yaml"

@@ -32,12 +32,12 @@ final class CoordinatorCommand extends Noun {
   @Command(
       name = "start",
       description = {
-        "Go on with the jobs of the home and take new ones until told to stop (Ctrl-C, SIGTERM).",
-        "With --job: submit that job too, or go on with it, and end when every job has ended."
+        "Run the coordinator until Ctrl-C or SIGTERM. It goes on with unfinished jobs," + " and takes new ones.",
+        "With --job it also submits that job, and ends when all jobs have ended."
       },
       footer = {
         "",
-        "A coordinator that is killed or stopped loses nothing: start it again, and it goes on.",
+        "A coordinator that is killed loses nothing. Start it again, and it goes on.",
         "",
         "Examples:",
         "  tributary coordinator start --config coordinator.yaml --job job.yaml",
@@ -52,7 +52,7 @@ final class CoordinatorCommand extends Noun {
 
     @Option(
         names = "--keep-spools",
-        description = "Keep published rounds' updates in the home, for log replay: spool.keep.")
+        description = "Keep the updates of published rounds, for `log replay`. The same as" + " spool.keep in the file.")
     private boolean keepSpools;
 
     @Option(

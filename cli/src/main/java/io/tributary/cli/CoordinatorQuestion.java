@@ -35,7 +35,7 @@ abstract class CoordinatorQuestion extends Verb {
     @Option(
         names = "--coordinator",
         paramLabel = "HOST[:PORT]",
-        description = "From anywhere: the address that sites dial.")
+        description = "From another machine, in place of --config: the address that sites dial.")
     private String address;
 
     @Option(

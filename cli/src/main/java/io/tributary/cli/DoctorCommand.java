@@ -77,7 +77,7 @@ final class DoctorCommand extends Verb {
 
   @Option(
       names = "--dir",
-      description = "An authority's directory: show when its certificates expire.")
+      description = "The directory of `certs init`: show when its certificates expire.")
   private Path directory;
 
   private final Supplier<DeviceReport> reader;

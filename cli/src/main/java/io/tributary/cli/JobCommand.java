@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tributary job}: asks a coordinator on this machine. */
+/** {@code tributary job}: asks a coordinator about its jobs. */
 @Command(
     name = "job",
     description = "Submit jobs to a coordinator, and see and steer them.",
@@ -76,7 +76,7 @@ final class JobCommand extends Noun {
   @Command(
       name = "new",
       description =
-          "Write a job from one table or from statistics, to be read and changed before it goes anywhere.",
+          "Draft a job from one table, or from statistics. Read it before you submit it.",
       footer = {
         "",
         "Example:",
@@ -90,18 +90,18 @@ final class JobCommand extends Noun {
         names = "--from-statistics",
         paramLabel = "JOB",
         description =
-            "Or a completed job with objective: statistics. Then --config is the coordinator's file.")
+            "A completed job with objective: statistics, in place of --from. --config is" + " then the coordinator's file.")
     private String statistics;
 
     @Option(names = "--label", required = true, description = "The column to predict.")
     private String label;
 
-    @Option(names = "--name", description = "Of the job. Default: after the label.")
+    @Option(names = "--name", description = "The job's name. Default: made from --label.")
     private String name;
 
     @Option(
         names = "--sites",
-        description = "How many take part. Default: 2, or those that gave the statistics.")
+        description = "The number of sites. Default: 2, or as many as gave the statistics.")
     private Integer sites;
 
     @Option(
@@ -166,7 +166,7 @@ final class JobCommand extends Noun {
       description = "Ask every connected site whether it could take part in a job. Trains nothing.",
       footer = {
         "",
-        "Ends with 0 if the job's quorum of sites could, else with 3.",
+        "Exit 0 if enough sites for the job's quorum could take part, else 3.",
         "",
         "Example:",
         "  tributary job check --config coordinator.yaml --job job.yaml"
@@ -196,7 +196,7 @@ final class JobCommand extends Noun {
   /** {@code job submit}. */
   @Command(
       name = "submit",
-      description = "Submit a job: it runs as soon as a running coordinator has a slot free.",
+      description = "Submit a job to a running coordinator. It waits while earlier jobs run.",
       footer = {"", "Example:", "  tributary job submit --config coordinator.yaml --job job.yaml"})
   static final class Submit extends Question {
     @Option(names = "--job", required = true, description = "The job's YAML file.")
@@ -241,7 +241,7 @@ final class JobCommand extends Noun {
   @Command(
       name = "pause",
       description =
-          "Hold a job back. What its sites work on is withdrawn; updates that were accepted stay.",
+          "Pause a job. Its open tasks are withdrawn. Accepted updates stay.",
       footer = {"", "Example:", "  tributary job pause first-job --config coordinator.yaml"})
   static final class Pause extends OneJob {
     @Override
@@ -295,9 +295,8 @@ final class JobCommand extends Noun {
   @Command(
       name = "clone",
       description = {
-        "Submit a job like another one of this coordinator, with changes; or print it.",
-        "With --from-head it starts from the newest model of the other job instead of its first"
-            + " one."
+        "Submit a copy of a job, with changes; or print that copy.",
+        "With --from-head the copy starts from the job's newest model."
       },
       footer = {
         "",
@@ -370,8 +369,7 @@ final class JobCommand extends Noun {
   @Command(
       name = "report",
       description =
-          "Write a job's report: one file of HTML, with Markdown, CSV and events for TensorBoard"
-              + " beside it. No coordinator needs to run.",
+          "Write a job's report as one HTML file, with Markdown, CSV and TensorBoard" + " files beside it. No coordinator needs to run.",
       footer = {
         "",
         "Example:",
@@ -390,7 +388,7 @@ final class JobCommand extends Noun {
     @Option(
         names = "--out",
         defaultValue = "report.html",
-        description = "Default: ${DEFAULT-VALUE}.")
+        description = "The HTML file to write. Default: ${DEFAULT-VALUE}.")
     private Path out;
 
     @Option(names = "--force", description = "Replace files that are there.")

@@ -89,7 +89,7 @@ final class JoinCommand extends Verb {
       description = "The invitation, a file that holds it, or the file of `certs sign`.")
   private String given;
 
-  @Option(names = "--data", paramLabel = "DIR|FILE", description = "This site's table or texts.")
+  @Option(names = "--data", paramLabel = "DIR|FILE", description = "This site's table, pictures or texts.")
   private Path data;
 
   @Option(names = "--dir", description = "Where key, client.yaml and state go. Default: site-NAME.")
@@ -117,12 +117,12 @@ final class JoinCommand extends Verb {
 
   @Option(
       names = "--encoding",
-      description = "Of the data: ${COMPLETION-CANDIDATES}. Default: utf-8.")
+      description = "The data's encoding: ${COMPLETION-CANDIDATES}. Default: utf-8.")
   private TextEncoding encoding;
 
   @Option(
       names = "--require-post-quantum",
-      description = "Speak with the key exchange X25519MLKEM768 only.")
+      description = "Allow only the post-quantum key exchange X25519MLKEM768.")
   private boolean postQuantum;
 
   @ArgGroup private Then then = new Then();
@@ -131,7 +131,7 @@ final class JoinCommand extends Verb {
   static final class Then {
     @Option(
         names = "--no-start",
-        description = "End when all is ready, so that client.yaml can be read and changed first.")
+        description = "Do not start the client, so that you can read and change client.yaml first.")
     private boolean noStart;
 
     @Option(

@@ -40,8 +40,7 @@ final class LogCommand extends Noun {
   @Command(
       name = "verify",
       description =
-          "Check every signature and link of a log offline; with a ledger, also that its rows and"
-              + " receipts agree. Exit 0 when it holds, 1 when not.",
+          "Check every signature and hash of a log, offline. With a ledger, also check" + " that its rows and receipts agree. Exit 0 if all is valid, else 1.",
       footer = {
         "",
         "Examples:",
@@ -82,8 +81,7 @@ final class LogCommand extends Noun {
   @Command(
       name = "show",
       description =
-          "Print a log's rounds: pseudonyms, digests, weights, and who was dropped and why. Only"
-              + " entries that hold are shown.",
+          "Print a log's rounds: pseudonyms, digests, weights, and who was dropped and" + " why. Only valid entries are shown.",
       footer = {
         "",
         "Examples:",

@@ -25,9 +25,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "replay",
     description =
-        "Fold every round again from the updates that were kept (--keep-spools), and compare each"
-            + " model's digest with the log's. Exit 0 when all are the same, 1 when one differs or"
-            + " the log does not hold, 3 when a round cannot be folded again.",
+        "Aggregate every round again from the updates that were kept (--keep-spools)," + " and compare each model's digest with the log's. Exit 0: all are the same." + " Exit 1: one differs, or the log is invalid. Exit 3: a round cannot be" + " replayed.",
     footer = {
       "",
       "Examples:",

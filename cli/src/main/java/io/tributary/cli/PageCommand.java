@@ -11,13 +11,13 @@ import picocli.CommandLine.Option;
 /** {@code coordinator page} and {@code client page}. */
 @Command(
     name = "page",
-    description = "Print a link to the live page. It signs one browser in, within an hour.",
+    description = "Print a link to the live page. It works once, within an hour.",
     footer = {"", "Example:", "  ${COMMAND-FULL-NAME} --config FILE --open"})
 abstract class PageCommand extends Verb {
-  @Option(names = "--config", required = true, description = "The YAML file that it runs with.")
+  @Option(names = "--config", required = true, description = "The YAML file of the running process.")
   Path config;
 
-  @Option(names = "--view-only", description = "For somebody who may look, and change nothing.")
+  @Option(names = "--view-only", description = "Make a link that can look, but change nothing.")
   private boolean viewOnly;
 
   @Option(names = "--open", description = "Also open it in a browser.")

@@ -24,6 +24,7 @@ import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,6 +41,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.csv.CSVFormat;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.store.CoordinatorHome;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,7 +52,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "predict",
     description = {
-      "Answer new rows, pictures or texts with a model: the model directory is all that it needs.",
+      "Predict for new rows, pictures or texts. This needs only the model directory.",
       "The answers are a CSV file: each row as it came, then prediction, probabilities and a note."
     },
     footer = {
@@ -81,21 +85,19 @@ final class PredictCommand extends Verb {
   @Option(
       names = "--threshold",
       description =
-          "Of two classes, the second is the answer where its probability is above this. Default:"
-              + " 0.5.")
+          "With two classes: answer the second if its probability is above this." + " Default: 0.5.")
   private Double threshold;
 
   @Option(
       names = "--explain",
       description =
-          "Tables: name the three columns that moved each answer most, and by how much, beside the"
-              + " middle of their ranges.")
+          "Tables: name the three columns that moved each answer most, compared with the" + " middle of their ranges.")
   private boolean explain;
 
   @Option(
       names = "--text",
       split = ",",
-      description = "Texts: the columns that have them. Default: as --config says, or text.")
+      description = "Texts: the columns to read. Default: those of --config, or the column `text`.")
   private List<String> text;
 
   @Mixin private TableOptions tables;
@@ -138,6 +140,7 @@ final class PredictCommand extends Verb {
             || (threshold > 0 && threshold < 1 && classes != null && classes.size() == 2),
         "--threshold is " + threshold + " but must be between 0 and 1, for a model of two classes");
     float[] weights = directory.weights(description);
+    warnIfPersonal(description.run());
     if (table != null && table.image() != null) {
       Usage.require(
           !explain, "--explain is for tables, but the model reads pictures: leave it out");
@@ -158,6 +161,23 @@ final class PredictCommand extends Verb {
               unanswered == 0 ? "" : "; the column note says why not all");
     }
     return unanswered == rows ? UserErrorException.Kind.FAILED.exitCode() : 0;
+  }
+
+  /** Only the ledger knows the job, so a copy of the model outside its home gets no warning. */
+  private void warnIfPersonal(String job) {
+    Path home = model.toAbsolutePath().resolve("../../..").normalize();
+    try {
+      if (Files.exists(CoordinatorHome.ledger(home))
+          && JobReader.of(home).spec(job).model().personal() != null) {
+        err()
+            .printf(
+                "warning: job %s has model.personal, and the coordinator's model has these tensors"
+                    + " untrained: take the model under finished/ in a site's home%n",
+                OneLine.of(job));
+      }
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(PredictCommand.class).debug("the model's job is not known", e);
+    }
   }
 
   private void answerPictures(TableConfig config, float[] weights) throws IOException {

@@ -35,19 +35,19 @@ final class PrivacyCommand extends Noun {
 
     @Option(
         names = "--records",
-        description = "Records to train on; with --batch-size in place of --rate.")
+        description = "The number of training records. With --batch-size, in place of --rate.")
     private Integer records;
 
-    @Option(names = "--batch-size", description = "Records that a step draws in the mean.")
+    @Option(names = "--batch-size", description = "How many records a step draws on average.")
     private Integer batchSize;
 
-    @Option(names = "--noise", description = "In times what one record can add.")
+    @Option(names = "--noise", description = "The noise multiplier (sigma): the noise's deviation, divided by the most that" + " one record can add.")
     private Double noise;
 
-    @Option(names = "--steps", description = "Of each round.")
+    @Option(names = "--steps", description = "Training steps in each round.")
     private Integer steps;
 
-    @Option(names = "--rounds", description = "Default: ${DEFAULT-VALUE}.")
+    @Option(names = "--rounds", description = "The number of rounds. Default: ${DEFAULT-VALUE}.")
     private int rounds = 1;
 
     /** Checks all options. */
@@ -83,7 +83,7 @@ final class PrivacyCommand extends Noun {
   /** {@code privacy plan}. */
   @Command(
       name = "plan",
-      description = "Print the epsilon of some noise, or the least noise for an epsilon.",
+      description = "Print the epsilon that a noise gives, or the least noise that an epsilon needs.",
       footer = {
         "",
         "Examples:",
@@ -94,10 +94,10 @@ final class PrivacyCommand extends Noun {
     @Mixin private Output output;
     @Mixin private Steps steps;
 
-    @Option(names = "--epsilon", description = "To be reached; in place of --noise.")
+    @Option(names = "--epsilon", description = "The epsilon to reach, in place of --noise.")
     private Double epsilon;
 
-    @Option(names = "--delta", description = "Default: ${DEFAULT-VALUE}.")
+    @Option(names = "--delta", description = "The chance that the bound fails. Default: ${DEFAULT-VALUE}.")
     private double delta = 1e-5;
 
     private record Answer(double epsilon, double delta, double noise, double rate, long steps) {}
@@ -228,7 +228,7 @@ final class PrivacyCommand extends Noun {
   /** {@code client budget}. */
   @Command(
       name = "budget",
-      description = "Show what this site has given away of each record, run by run.",
+      description = "Show how much privacy (epsilon) this site has spent, run by run.",
       footer = {
         "",
         "Examples:",
@@ -243,8 +243,7 @@ final class PrivacyCommand extends Noun {
         names = "--add",
         paramLabel = "NAME",
         description =
-            "Enter a use of the data that this home does not know of, by the other options. For"
-                + " ever; the client must not run.")
+            "Enter a use of the data that this home does not know, with --noise, --steps" + " and --rate. This cannot be undone. Stop the client first.")
     private String add;
 
     @Option(
@@ -272,8 +271,7 @@ final class PrivacyCommand extends Noun {
       for (String run : account.strangeRuns(site.homePath())) {
         err()
             .printf(
-                "Run %s is known here by its log alone. If this site took part, its home was"
-                    + " restored since: enter it by --add %1$s.%n",
+                "This site has the log of run %s, but no record of work for it. That is normal" + " if it took no part. If it did, and its home was restored from a backup" + " since, enter the run by --add %1$s.%n",
                 run);
       }
       if (statement.budget() != null && statement.spent() > statement.budget()) {
@@ -300,8 +298,7 @@ final class PrivacyCommand extends Noun {
                             run.underWay() ? "  under way" : ""));
             out.printf(
                 Locale.ROOT,
-                "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Together is"
-                    + " less than the sum.%n",
+                "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Runs" + " together cost less than the sum of their epsilons.%n",
                 statement.spent(),
                 PrivacyAccount.shown(statement.delta()),
                 statement.withRunsUnderWay());

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 /** {@code tributary client receipts}: what the coordinator has signed for this site's updates. */
 @Command(
     name = "receipts",
-    description = "See the coordinator's receipts, and hold it to them.",
+    description = "List and verify the receipts that the coordinator gave this site.",
     subcommands = {ReceiptsCommand.Verify.class, ReceiptsCommand.ListAll.class})
 final class ReceiptsCommand extends Noun {
   private static final int CONTRADICTED = 3;
@@ -89,8 +89,8 @@ final class ReceiptsCommand extends Noun {
   @Command(
       name = "verify",
       description = {
-        "Check every receipt to the root, and that the log counts its update once with its weight.",
-        "Exit 0: no contradiction; pending are updates whose round the log does not reach yet.",
+        "Check each receipt's signature, and that the log counts its update once, with" + " its weight.",
+        "Exit 0: no contradiction. An update is pending until the log has its round.",
         "Exit 1: files of this site are damaged, so that some receipts cannot be checked now.",
         "Exit 3: a contradiction, to be shown to others."
       },
@@ -120,7 +120,7 @@ final class ReceiptsCommand extends Noun {
   /** {@code client receipts list}. */
   @Command(
       name = "list",
-      description = "Print every receipt in this site's home, each checked to the root.",
+      description = "Print every receipt in this site's home, and check its signature.",
       footer = {"", "Example:", "  tributary client receipts list --config site.yaml"})
   static final class ListAll extends Question {
     @Override

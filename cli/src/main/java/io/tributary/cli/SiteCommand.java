@@ -99,9 +99,8 @@ final class SiteCommand extends Noun {
       name = "eject",
       description = {
         "Refuse a site from now on, until it is readmitted.",
-        "Its connection is closed and its task given up; what was accepted of it stays and counts.",
-        "A site that was never here can be ejected too. Exit code 1: its name is much like that",
-        "of a known site, which is not ejected. Look whom you meant."
+        "Its connection is closed and its task given up. Accepted updates still count.",
+        "You can eject a site that has never connected. Exit 1 if the name looks like" + " a typing error for a known site."
       },
       footer = {"", "Example:", "  tributary site eject --config coordinator.yaml north"})
   static final class Eject extends OneSite {

@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** What every command that does something has in common: its help, and where it prints. */
-@Command(mixinStandardHelpOptions = true)
+@Command(mixinStandardHelpOptions = true, versionProvider = Version.class)
 public abstract class Verb implements Callable<Integer> {
   @Spec private CommandSpec spec;
 

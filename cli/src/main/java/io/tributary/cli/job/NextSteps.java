@@ -30,6 +30,9 @@ public final class NextSteps {
     if (summary.modelDirectory() != null) {
       out.println("The model is in " + shown(Path.of(summary.modelDirectory())));
     }
+    if (summary.modelDirectory() != null && onlySitesCanUse(job)) {
+      out.println("It lacks what each site keeps for itself: use finished/ in a site's home.");
+    }
     out.println("What next:");
     String command = command();
     words(job, summary, coordinator).forEach(line -> out.println("  " + command + " " + line));
@@ -45,10 +48,16 @@ public final class NextSteps {
     }
   }
 
+  private static boolean onlySitesCanUse(JobSpec job) {
+    return job.model().personal() != null
+        || (job.modelConfig() instanceof TableConfig table
+            && table.features().stream().anyMatch(feature -> feature.scale() != null));
+  }
+
   /** The commands without the program's name. */
   static List<String> words(JobSpec job, JobSummary summary, Path coordinator) {
     List<String> lines = new ArrayList<>();
-    if (summary.modelDirectory() != null) {
+    if (summary.modelDirectory() != null && !onlySitesCanUse(job)) {
       lines.add(use(job.modelConfig(), Path.of(summary.modelDirectory()), ""));
     }
     String config = " --config " + word(coordinator.toString());
