@@ -27,7 +27,9 @@ import picocli.CommandLine.Option;
     subcommands = {AuditCommand.Show.class, AuditCommand.Verify.class})
 final class AuditCommand extends Noun {
   abstract static class Question extends CoordinatorQuestion {
-    @Option(names = "--certs", description = "Read the audit of the coordinator's `certs` commands.")
+    @Option(
+        names = "--certs",
+        description = "Read the audit of the coordinator's `certs` commands.")
     private boolean certificates;
 
     @Option(
@@ -155,7 +157,8 @@ final class AuditCommand extends Noun {
           page -> {
             if (!page.whole()) {
               throw UserErrorException.refused(
-                  "a steward sees only the lines of one site, and cannot verify the chain: ask" + " an auditor");
+                  "a steward sees only the lines of one site, and cannot verify the chain: ask"
+                      + " an auditor");
             }
             for (String line : page.lines()) {
               lines++;

@@ -136,7 +136,8 @@ final class CertsCommand extends Noun {
   @Command(
       name = "init",
       description =
-          "Make the certificates of a new federation: root, issuer, coordinator and" + " receipt signer. Run it once.",
+          "Make the certificates of a new federation: root, issuer, coordinator and"
+              + " receipt signer. Run it once.",
       footer = {
         "",
         "Example: a coordinator that sites reach as fed.example.org:",
@@ -160,7 +161,8 @@ final class CertsCommand extends Noun {
     @Option(
         names = "--days",
         description =
-            "Days for which the certificates of coordinator and receipt signer are valid." + " Default: ${DEFAULT-VALUE}.")
+            "Days for which the certificates of coordinator and receipt signer are valid."
+                + " Default: ${DEFAULT-VALUE}.")
     private int days = USUAL_DAYS;
 
     @Option(
@@ -200,7 +202,8 @@ final class CertsCommand extends Noun {
       name = "issue",
       description = {
         "Make a key and a certificate for a site or a person, or renew the coordinator's.",
-        "An earlier key of that site or person is revoked. --site is for trials on one" + " machine: use `certs invite` for real sites.",
+        "An earlier key of that site or person is revoked. --site is for trials on one"
+            + " machine: use `certs invite` for real sites.",
         "After --coordinator, restart the coordinator. Sites keep their certificates."
       },
       footer = {
@@ -226,9 +229,7 @@ final class CertsCommand extends Noun {
         description = "Where the files go. Default: DIR/sites/SITE, or DIR/people/NAME.")
     private Path out;
 
-    @Option(
-        names = "--only",
-        description = "With --host: drop the earlier names.")
+    @Option(names = "--only", description = "With --host: drop the earlier names.")
     private boolean only;
 
     @Option(
@@ -250,7 +251,10 @@ final class CertsCommand extends Noun {
       @Option(names = "--site", required = true, description = "Name of the site.")
       private String site;
 
-      @Option(names = "--coordinator", required = true, description = "Renew the certificates of coordinator and receipt signer.")
+      @Option(
+          names = "--coordinator",
+          required = true,
+          description = "Renew the certificates of coordinator and receipt signer.")
       private boolean coordinator;
 
       @Option(
@@ -306,7 +310,8 @@ final class CertsCommand extends Noun {
         Usage.require(
             parts.length == (owner.steward == null ? 1 : 2)
                 && Stream.of(parts).allMatch(part -> SiteName.ifValid(part).isPresent()),
-            "name a person with a-z 0-9 . _ -, such as ada; name a steward with the site," + " such as ada@north");
+            "name a person with a-z 0-9 . _ -, such as ada; name a steward with the site,"
+                + " such as ada@north");
         report(
             authority.issuePerson(
                 owner.steward != null
@@ -317,7 +322,8 @@ final class CertsCommand extends Noun {
                 force));
         err()
             .println(
-                "Hand this directory over as you would a password. Its place is that person's" + " ~/.tributary. An earlier key of this name is revoked.");
+                "Hand this directory over as you would a password. Its place is that person's"
+                    + " ~/.tributary. An earlier key of this name is revoked.");
         return 0;
       }
       SiteName name = Usage.checked(() -> new SiteName(owner.site));
@@ -352,8 +358,9 @@ final class CertsCommand extends Noun {
         names = "--address",
         paramLabel = "HOST:PORT",
         description =
-            "Where the site reaches the coordinator. Default: the first name in its certificate;"
-                + " the port of a coordinator.yaml beside --dir, or 7443.")
+            "Where the site reaches the coordinator. Default: the first name in its"
+                + " certificate that other machines can dial, and the port of a coordinator.yaml"
+                + " beside --dir, or 7443.")
     private String address;
 
     @Option(
@@ -399,7 +406,8 @@ final class CertsCommand extends Noun {
   @Command(
       name = "invite",
       description =
-          "Print an invitation: the line for `client join` at a site. It works once, and" + " replaces an earlier invitation of that site.",
+          "Print an invitation: the line for `client join` at a site. It works once, and"
+              + " replaces an earlier invitation of that site.",
       footer = {"", "Example:", "  tributary certs invite --site north"})
   static final class Invite extends Admission {
     @Option(names = "--hours", description = "How long the line works. Default: ${DEFAULT-VALUE}.")
@@ -431,7 +439,8 @@ final class CertsCommand extends Noun {
   @Command(
       name = "request",
       description =
-          "At a site: make its key, and a request for the operator to sign. Use this in" + " place of an invitation.",
+          "At a site: make its key, and a request for the operator to sign. Use this in"
+              + " place of an invitation.",
       footer = {"", "Example:", "  tributary certs request --site north"})
   static final class Request extends Verb {
     @Option(names = "--site", required = true, description = "Name of the site.")
@@ -529,7 +538,9 @@ final class CertsCommand extends Noun {
         description = "Name of the site, or of the person.")
     private String site;
 
-    @Option(names = "--force", description = "Revoke also if this directory does not know the site, as after a restore.")
+    @Option(
+        names = "--force",
+        description = "Revoke also if this directory does not know the site, as after a restore.")
     private boolean force;
 
     @Override

@@ -66,7 +66,8 @@ final class ClientCommand extends Noun {
       name = "start",
       description = {
         "Connect to the coordinator and do its tasks on this site's own data.",
-        "Several --config run several sites in one process. They take turns at" + " training. If one fails, the others go on, and the exit code is 1 at the end."
+        "Several --config run several sites in one process. They take turns at"
+            + " training. If one fails, the others go on, and the exit code is 1 at the end."
       },
       footer = {
         "",
@@ -238,7 +239,8 @@ final class ClientCommand extends Noun {
   @Command(
       name = "approve",
       description =
-          "Let this site work for a job. Read the job with `client explain` first. A" + " changed job needs a new approval.",
+          "Let this site work for a job. Read the job with `client explain` first. A"
+              + " changed job needs a new approval.",
       footer = {"", "Example:", "  tributary client approve first-job --config site.yaml"})
   static final class Approve extends Decision {
     @Override

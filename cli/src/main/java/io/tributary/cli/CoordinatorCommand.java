@@ -32,7 +32,8 @@ final class CoordinatorCommand extends Noun {
   @Command(
       name = "start",
       description = {
-        "Run the coordinator until Ctrl-C or SIGTERM. It goes on with unfinished jobs," + " and takes new ones.",
+        "Run the coordinator until Ctrl-C or SIGTERM. It goes on with unfinished jobs,"
+            + " and takes new ones.",
         "With --job it also submits that job, and ends when all jobs have ended."
       },
       footer = {
@@ -52,7 +53,9 @@ final class CoordinatorCommand extends Noun {
 
     @Option(
         names = "--keep-spools",
-        description = "Keep the updates of published rounds, for `log replay`. The same as" + " spool.keep in the file.")
+        description =
+            "Keep the updates of published rounds, for `log replay`. The same as"
+                + " spool.keep in the file.")
     private boolean keepSpools;
 
     @Option(

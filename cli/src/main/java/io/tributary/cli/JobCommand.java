@@ -75,8 +75,7 @@ final class JobCommand extends Noun {
   /** {@code job new}. */
   @Command(
       name = "new",
-      description =
-          "Draft a job from one table, or from statistics. Read it before you submit it.",
+      description = "Draft a job from one table, or from statistics. Read it before you submit it.",
       footer = {
         "",
         "Example:",
@@ -90,7 +89,8 @@ final class JobCommand extends Noun {
         names = "--from-statistics",
         paramLabel = "JOB",
         description =
-            "A completed job with objective: statistics, in place of --from. --config is" + " then the coordinator's file.")
+            "A completed job with objective: statistics, in place of --from. --config is"
+                + " then the coordinator's file.")
     private String statistics;
 
     @Option(names = "--label", required = true, description = "The column to predict.")
@@ -240,8 +240,7 @@ final class JobCommand extends Noun {
   /** {@code job pause}. */
   @Command(
       name = "pause",
-      description =
-          "Pause a job. Its open tasks are withdrawn. Accepted updates stay.",
+      description = "Pause a job. Its open tasks are withdrawn. Accepted updates stay.",
       footer = {"", "Example:", "  tributary job pause first-job --config coordinator.yaml"})
   static final class Pause extends OneJob {
     @Override
@@ -369,7 +368,8 @@ final class JobCommand extends Noun {
   @Command(
       name = "report",
       description =
-          "Write a job's report as one HTML file, with Markdown, CSV and TensorBoard" + " files beside it. No coordinator needs to run.",
+          "Write a job's report as one HTML file, with Markdown, CSV and TensorBoard"
+              + " files beside it. No coordinator needs to run.",
       footer = {
         "",
         "Example:",

@@ -89,7 +89,10 @@ final class JoinCommand extends Verb {
       description = "The invitation, a file that holds it, or the file of `certs sign`.")
   private String given;
 
-  @Option(names = "--data", paramLabel = "DIR|FILE", description = "This site's table, pictures or texts.")
+  @Option(
+      names = "--data",
+      paramLabel = "DIR|FILE",
+      description = "This site's table, pictures or texts.")
   private Path data;
 
   @Option(names = "--dir", description = "Where key, client.yaml and state go. Default: site-NAME.")

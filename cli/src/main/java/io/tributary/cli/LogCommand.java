@@ -40,7 +40,8 @@ final class LogCommand extends Noun {
   @Command(
       name = "verify",
       description =
-          "Check every signature and hash of a log, offline. With a ledger, also check" + " that its rows and receipts agree. Exit 0 if all is valid, else 1.",
+          "Check every signature and hash of a log, offline. With a ledger, also check"
+              + " that its rows and receipts agree. Exit 0 if all is valid, else 1.",
       footer = {
         "",
         "Examples:",
@@ -81,7 +82,8 @@ final class LogCommand extends Noun {
   @Command(
       name = "show",
       description =
-          "Print a log's rounds: pseudonyms, digests, weights, and who was dropped and" + " why. Only valid entries are shown.",
+          "Print a log's rounds: pseudonyms, digests, weights, and who was dropped and"
+              + " why. Only valid entries are shown.",
       footer = {
         "",
         "Examples:",

@@ -25,7 +25,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "replay",
     description =
-        "Aggregate every round again from the updates that were kept (--keep-spools)," + " and compare each model's digest with the log's. Exit 0: all are the same." + " Exit 1: one differs, or the log is invalid. Exit 3: a round cannot be" + " replayed.",
+        "Aggregate every round again from the updates that were kept (--keep-spools),"
+            + " and compare each model's digest with the log's. Exit 0: all are the same."
+            + " Exit 1: one differs, or the log is invalid. Exit 3: a round cannot be"
+            + " replayed.",
     footer = {
       "",
       "Examples:",

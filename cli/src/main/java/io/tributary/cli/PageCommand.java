@@ -14,7 +14,10 @@ import picocli.CommandLine.Option;
     description = "Print a link to the live page. It works once, within an hour.",
     footer = {"", "Example:", "  ${COMMAND-FULL-NAME} --config FILE --open"})
 abstract class PageCommand extends Verb {
-  @Option(names = "--config", required = true, description = "The YAML file of the running process.")
+  @Option(
+      names = "--config",
+      required = true,
+      description = "The YAML file of the running process.")
   Path config;
 
   @Option(names = "--view-only", description = "Make a link that can look, but change nothing.")

@@ -19,6 +19,8 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.TextClassifier;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
@@ -41,8 +43,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.csv.CSVFormat;
-import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.store.CoordinatorHome;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -85,13 +85,15 @@ final class PredictCommand extends Verb {
   @Option(
       names = "--threshold",
       description =
-          "With two classes: answer the second if its probability is above this." + " Default: 0.5.")
+          "With two classes: answer the second if its probability is above this."
+              + " Default: 0.5.")
   private Double threshold;
 
   @Option(
       names = "--explain",
       description =
-          "Tables: name the three columns that moved each answer most, compared with the" + " middle of their ranges.")
+          "Tables: name the three columns that moved each answer most, compared with the"
+              + " middle of their ranges.")
   private boolean explain;
 
   @Option(

@@ -41,7 +41,11 @@ final class PrivacyCommand extends Noun {
     @Option(names = "--batch-size", description = "How many records a step draws on average.")
     private Integer batchSize;
 
-    @Option(names = "--noise", description = "The noise multiplier (sigma): the noise's deviation, divided by the most that" + " one record can add.")
+    @Option(
+        names = "--noise",
+        description =
+            "The noise multiplier (sigma): the noise's deviation, divided by the most that"
+                + " one record can add.")
     private Double noise;
 
     @Option(names = "--steps", description = "Training steps in each round.")
@@ -83,7 +87,8 @@ final class PrivacyCommand extends Noun {
   /** {@code privacy plan}. */
   @Command(
       name = "plan",
-      description = "Print the epsilon that a noise gives, or the least noise that an epsilon needs.",
+      description =
+          "Print the epsilon that a noise gives, or the least noise that an epsilon needs.",
       footer = {
         "",
         "Examples:",
@@ -97,7 +102,9 @@ final class PrivacyCommand extends Noun {
     @Option(names = "--epsilon", description = "The epsilon to reach, in place of --noise.")
     private Double epsilon;
 
-    @Option(names = "--delta", description = "The chance that the bound fails. Default: ${DEFAULT-VALUE}.")
+    @Option(
+        names = "--delta",
+        description = "The chance that the bound fails. Default: ${DEFAULT-VALUE}.")
     private double delta = 1e-5;
 
     private record Answer(double epsilon, double delta, double noise, double rate, long steps) {}
@@ -243,7 +250,8 @@ final class PrivacyCommand extends Noun {
         names = "--add",
         paramLabel = "NAME",
         description =
-            "Enter a use of the data that this home does not know, with --noise, --steps" + " and --rate. This cannot be undone. Stop the client first.")
+            "Enter a use of the data that this home does not know, with --noise, --steps"
+                + " and --rate. This cannot be undone. Stop the client first.")
     private String add;
 
     @Option(
@@ -271,7 +279,9 @@ final class PrivacyCommand extends Noun {
       for (String run : account.strangeRuns(site.homePath())) {
         err()
             .printf(
-                "This site has the log of run %s, but no record of work for it. That is normal" + " if it took no part. If it did, and its home was restored from a backup" + " since, enter the run by --add %1$s.%n",
+                "This site has the log of run %s, but no record of work for it. That is normal"
+                    + " if it took no part. If it did, and its home was restored from a backup"
+                    + " since, enter the run by --add %1$s.%n",
                 run);
       }
       if (statement.budget() != null && statement.spent() > statement.budget()) {
@@ -298,7 +308,8 @@ final class PrivacyCommand extends Noun {
                             run.underWay() ? "  under way" : ""));
             out.printf(
                 Locale.ROOT,
-                "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Runs" + " together cost less than the sum of their epsilons.%n",
+                "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Runs"
+                    + " together cost less than the sum of their epsilons.%n",
                 statement.spent(),
                 PrivacyAccount.shown(statement.delta()),
                 statement.withRunsUnderWay());

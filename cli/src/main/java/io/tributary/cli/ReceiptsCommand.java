@@ -89,7 +89,8 @@ final class ReceiptsCommand extends Noun {
   @Command(
       name = "verify",
       description = {
-        "Check each receipt's signature, and that the log counts its update once, with" + " its weight.",
+        "Check each receipt's signature, and that the log counts its update once, with"
+            + " its weight.",
         "Exit 0: no contradiction. An update is pending until the log has its round.",
         "Exit 1: files of this site are damaged, so that some receipts cannot be checked now.",
         "Exit 3: a contradiction, to be shown to others."

@@ -100,7 +100,8 @@ final class SiteCommand extends Noun {
       description = {
         "Refuse a site from now on, until it is readmitted.",
         "Its connection is closed and its task given up. Accepted updates still count.",
-        "You can eject a site that has never connected. Exit 1 if the name looks like" + " a typing error for a known site."
+        "You can eject a site that has never connected. Exit 1 if the name looks like"
+            + " a typing error for a known site."
       },
       footer = {"", "Example:", "  tributary site eject --config coordinator.yaml north"})
   static final class Eject extends OneSite {

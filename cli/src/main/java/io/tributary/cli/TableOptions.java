@@ -22,7 +22,8 @@ final class TableOptions {
       names = "--config",
       paramLabel = "SITE.yaml",
       description =
-          "A site's YAML file, if the table has that site's names, words and units." + " Default: it has those of the job.")
+          "A site's YAML file, if the table has that site's names, words and units."
+              + " Default: it has those of the job.")
   Path config;
 
   @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")

@@ -401,6 +401,8 @@ class BadInputTest {
       Ran ran = run(Stream.concat(words.stream(), Stream.of("--help")).toArray());
       assertThat(ran.exitCode()).isZero();
       assertThat(ran.out()).contains("Example").contains("tributary " + String.join(" ", words));
+      assertThat(run(Stream.concat(words.stream(), Stream.of("-V")).toArray()).out())
+          .startsWith("tributary ");
     }
   }
 }

@@ -51,6 +51,16 @@ class NextStepsTest {
   }
 
   @Test
+  void aModelThatOnlySitesCanUseIsNotOfferedForUse() throws IOException {
+    for (String model :
+        List.of(
+            "model: {preset: gpt-tiny, personal: ['*.bias']}\n",
+            "model: {preset: mlp}\ndata: {features: [{name: x, scale: site}], label: {name: y, classes: [a, b]}}\n")) {
+      assertThat(after("completed", model)).first().asString().contains("job show");
+    }
+  }
+
+  @Test
   void eachCommandThatComesNextIsOneThatThisProgramTakes() throws IOException {
     List<String> lines = after("completed", "model: {preset: gpt-tiny}\n");
     assertThat(lines).hasSize(5).first().asString().contains("generate");

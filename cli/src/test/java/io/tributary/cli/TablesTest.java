@@ -97,6 +97,10 @@ class TablesTest extends ExampleFederation {
         .contains("south.csv line 3", "secret", "age: {name: AGE_YEARS}");
     closeAll();
     assertThat(directory.resolve("south-home/finished")).doesNotExist();
+    String budget = "client budget --config ~south.yaml";
+    assertThat(run(0, budget)).as("it has refused the job").doesNotContain("restored");
+    ScratchDirectory.deleteTree(directory.resolve("south-home/audit"));
+    assertThat(run(0, budget)).as("as from a backup before the job").contains("restored");
     change(
         "north.yaml", "data:", "policy: {columns: [age, chest-pain, cholesterol, disease]}\ndata:");
     assertThat(run(3, "client data --config ~north.yaml --job ~job.yaml"))
@@ -316,6 +320,20 @@ class TablesTest extends ExampleFederation {
     assertThat(http(200, home, "v1/events", pass, null))
         .as("the pass outlives a restart; the log has another root")
         .contains("NOT VALID");
+  }
+
+  @Test
+  void theCoordinatorsModelWarnsThatItLacksPersonalTensors() throws Exception {
+    federate("patients");
+    change("job.yaml", "rounds: 15", "rounds: 1");
+    change("job.yaml", "regression}", "regression, personal: ['*bias']}");
+    start("north", "south");
+    String predict = "predict --data ~new.csv --model ";
+    String common = train().modelDirectory();
+    assertThat(run(0, predict + finished.get("north").take())).doesNotContain("warning");
+    assertThat(run(0, predict + common)).contains("warning: job patients has model.personal");
+    closeAll();
+    assertThat(run(0, predict + common)).contains("warning: job patients has model.personal");
   }
 
   @Test

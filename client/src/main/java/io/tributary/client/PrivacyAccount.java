@@ -8,6 +8,7 @@ import io.tributary.client.SpendFile.Line;
 import io.tributary.client.SpendFile.Plan;
 import io.tributary.client.data.Records;
 import io.tributary.client.train.PrivateData;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -28,17 +29,21 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoublePredicate;
 import java.util.function.IntToDoubleFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,6 +65,8 @@ public final class PrivacyAccount {
 
   /** At which a site without a budget is shown its epsilon. */
   private static final double SHOWN_DELTA = 1e-6;
+
+  private static final Pattern RUN_IN_AUDIT = Pattern.compile("\"run\":\"([^\"]+)\"");
 
   private final SpendFile file; // null: nothing is written
   private final SiteBudget budget; // null: no bound
@@ -191,16 +198,42 @@ public final class PrivacyAccount {
 
   /**
    * Runs whose log a home has, but no receipt and no line: it took no part, or was restored from
-   * before them.
+   * before them. Runs that it has refused from their beginning are left out.
    */
   public synchronized List<String> strangeRuns(Path home) throws IOException {
     SiteHome places = SiteHome.at(home);
+    Set<String> refused = Files.exists(home.resolve("audit")) ? refusedRuns(home) : Set.of();
     return !Files.exists(places.log())
         ? List.of()
         : SiteHome.newestFirst(places.log(), "*" + LogFile.SUFFIX).stream()
             .map(log -> log.getFileName().toString().replace(LogFile.SUFFIX, ""))
             .filter(run -> !runs.containsKey(run) && !Files.exists(places.receipts().resolve(run)))
+            .filter(run -> !refused.contains(run))
             .toList();
+  }
+
+  /** The audit must have a run's beginning: a restored home may refuse what it took before. */
+  private static Set<String> refusedRuns(Path home) {
+    Set<String> begun = new HashSet<>();
+    Set<String> refused = new HashSet<>();
+    for (long place = 0; place >= 0; ) {
+      Audit.Page page = Audit.page(home, place);
+      for (String line : page.lines()) {
+        Matcher run = RUN_IN_AUDIT.matcher(line);
+        if (!run.find()) {
+          continue;
+        }
+        if (line.contains("\"round\":0,") || line.contains("\"state\":\"queued\"")) {
+          begun.add(run.group(1));
+        }
+        if (line.contains("\"did\":\"refused-task\"") || line.contains("\"verdict\":\"refuses\"")) {
+          refused.add(run.group(1));
+        }
+      }
+      place = page.next() > place ? page.next() : -1;
+    }
+    refused.retainAll(begun);
+    return refused;
   }
 
   /**
