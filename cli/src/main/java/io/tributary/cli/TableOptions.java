@@ -22,8 +22,8 @@ final class TableOptions {
       names = "--config",
       paramLabel = "SITE.yaml",
       description =
-          "A site's YAML file, if the table has that site's names, words and units."
-              + " Default: it has those of the job.")
+          "A site's file. The table is read with its column names, words and units."
+              + " Default: those of the job.")
   Path config;
 
   @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
@@ -31,13 +31,13 @@ final class TableOptions {
 
   @Option(
       names = "--encoding",
-      description = "The table's encoding: ${COMPLETION-CANDIDATES}. Default: utf-8.")
+      description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: utf-8.")
   private TextEncoding encoding;
 
   @Option(
       names = "--resize",
       paramLabel = "WIDTHxHEIGHT",
-      description = "Scale every picture to this size.")
+      description = "Bring every picture to this size.")
   private String resize;
 
   /** What the runs of a study have read; null outside of one. */
