@@ -75,6 +75,9 @@ class TablesTest extends ExampleFederation {
                 .at("/status/history/0/heldOut/sites/1/scores/accuracy")
                 .asDouble())
         .isEqualTo(right / 300.0);
+    assertThat(run(0, "client budget --config ~south.yaml"))
+        .as("a job that only evaluates gives no receipt")
+        .doesNotContain("restored");
   }
 
   @Test

@@ -67,6 +67,8 @@ public final class PrivacyAccount {
   private static final double SHOWN_DELTA = 1e-6;
 
   private static final Pattern RUN_IN_AUDIT = Pattern.compile("\"run\":\"([^\"]+)\"");
+  private static final Pattern ANSWER_IN_AUDIT =
+      Pattern.compile("\"did\":\"(took|refused)-task\"|\"verdict\":\"refuses\"");
 
   private final SpendFile file; // null: nothing is written
   private final SiteBudget budget; // null: no bound
@@ -198,24 +200,24 @@ public final class PrivacyAccount {
 
   /**
    * Runs whose log a home has, but no receipt and no line: it took no part, or was restored from
-   * before them. Runs that it has refused from their beginning are left out.
+   * before them. Runs that its audit has from their beginning, with its answer, are left out.
    */
   public synchronized List<String> strangeRuns(Path home) throws IOException {
     SiteHome places = SiteHome.at(home);
-    Set<String> refused = Files.exists(home.resolve("audit")) ? refusedRuns(home) : Set.of();
+    Set<String> answered = Files.exists(home.resolve("audit")) ? answeredRuns(home) : Set.of();
     return !Files.exists(places.log())
         ? List.of()
         : SiteHome.newestFirst(places.log(), "*" + LogFile.SUFFIX).stream()
             .map(log -> log.getFileName().toString().replace(LogFile.SUFFIX, ""))
             .filter(run -> !runs.containsKey(run) && !Files.exists(places.receipts().resolve(run)))
-            .filter(run -> !refused.contains(run))
+            .filter(run -> !answered.contains(run))
             .toList();
   }
 
-  /** The audit must have a run's beginning: a restored home may refuse what it took before. */
-  private static Set<String> refusedRuns(Path home) {
+  /** The audit must have a run's beginning: a restored home may answer for a run it took before. */
+  private static Set<String> answeredRuns(Path home) {
     Set<String> begun = new HashSet<>();
-    Set<String> refused = new HashSet<>();
+    Set<String> answered = new HashSet<>();
     for (long place = 0; place >= 0; ) {
       Audit.Page page = Audit.page(home, place);
       for (String line : page.lines()) {
@@ -226,14 +228,14 @@ public final class PrivacyAccount {
         if (line.contains("\"round\":0,") || line.contains("\"state\":\"queued\"")) {
           begun.add(run.group(1));
         }
-        if (line.contains("\"did\":\"refused-task\"") || line.contains("\"verdict\":\"refuses\"")) {
-          refused.add(run.group(1));
+        if (ANSWER_IN_AUDIT.matcher(line).find()) {
+          answered.add(run.group(1));
         }
       }
       place = page.next() > place ? page.next() : -1;
     }
-    refused.retainAll(begun);
-    return refused;
+    answered.retainAll(begun);
+    return answered;
   }
 
   /**
