@@ -1,5 +1,5 @@
 # Invented messages to two practices: is one about a visit, or about a bill? A toy that shows the way
-# from texts to `tributary predict`, with the commands in docs/data.md.
+# from texts to `tributary predict`, with the commands of examples/patients (but --explain).
 # Real texts: docs/spam.md
 name: messages
 rounds: 6
