@@ -1,12 +1,12 @@
-# Fisher's irises at two sites that see different species, by a network that each site computes in its own way.
-# `tributary model describe --network iris.json --kind multi-layer-network` prints the block under model. docs/trainers.md
+# Fisher's irises at two sites with different shares of the species. One site computes the network with DL4J, the other
+# with NumPy. docs/trainers.md has the commands. The block under model is what `tributary model describe` prints, rounded.
 name: iris
 seed: 11
 rounds: 12
 model:
   external:
     program: 9a01333229083f6fa51ea66123708aa67b0457bf62edbf025c0f1646abb71cd6   # SHA-256 of iris.json, which lies at every site
-    tensors:                              # as DL4J names them; NumPy and PyTorch take them by their order
+    tensors:                              # as DL4J names them
       - {name: 0_W, shape: [4, 8], initial: normal, deviation: 0.5}
       - {name: 0_b, shape: [8]}
       - {name: 1_W, shape: [8, 3], initial: normal, deviation: 0.35}

@@ -305,7 +305,7 @@ class Task:
 
 
 class _Pipes:
-    """A trainer's end of the process protocol (docs/protocol.md, part 2)."""
+    """A trainer's end of the process protocol (docs/trainer-protocol.md)."""
 
     def __init__(self, incoming, outgoing, model, shares, heard=lambda *event: None):
         self.incoming, self.outgoing, self.model, self.shares, self.heard = incoming, outgoing, model, shares, heard

@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 /** {@code tributary generate}: has a published model continue texts. */
 @Command(
     name = "generate",
-    description = "Continue texts with a published model.",
+    description = "Continue texts with a trained language model.",
     footer = {
       "",
       "Examples:",
@@ -63,17 +63,17 @@ final class GenerateCommand extends Verb {
   @Option(names = "--prompt", description = "The text to continue; may be given several times.")
   private List<String> prompts = new ArrayList<>();
 
-  @Option(names = "--prompt-file", description = "More texts to continue, one a line.")
+  @Option(names = "--prompt-file", description = "A file with more prompts, one a line.")
   private Path promptFile;
 
   @Option(
       names = "--max-tokens",
-      description = "Length in tokens. Default: " + DEFAULT_LENGTH + " or --max-bytes.")
+      description = "Most tokens to generate. Default: " + DEFAULT_LENGTH + ", unless --max-bytes is given.")
   private Integer maxTokens;
 
   @Option(
       names = "--max-bytes",
-      description = "Length in bytes. Default: " + DEFAULT_LENGTH + " or --max-tokens.")
+      description = "Most bytes to generate.")
   private Integer maxBytes;
 
   @Option(
@@ -98,24 +98,22 @@ final class GenerateCommand extends Verb {
 
   @Option(
       names = "--top-p",
-      description =
-          "Draw among the fewest likeliest tokens that hold this much probability. Default: 1.")
+      description = "Draw among the likeliest tokens that together have this probability. Default: 1.")
   private Double topP;
 
   @Option(
       names = "--repetition-penalty",
-      description =
-          "Makes tokens that occurred less likely; 1 does not. Default: ${DEFAULT-VALUE}.")
+      description = "Above 1, tokens that have occurred become less likely. Default: ${DEFAULT-VALUE}.")
   private double repetitionPenalty = 1;
 
   @Option(
       names = "--beams",
-      description = "Search for a likely text with this many at a time, instead of drawing one.")
+      description = "Use beam search with this many beams, instead of drawing tokens.")
   private Integer beams;
 
   @Option(
       names = "--length-penalty",
-      description = "Of --beams: above 0 favours longer texts. Default: 0.")
+      description = "With --beams: above 0 favours longer texts. Default: 0.")
   private Double lengthPenalty;
 
   @Option(names = "--seed", description = "Same seed, same text. Default: ${DEFAULT-VALUE}.")
@@ -128,7 +126,7 @@ final class GenerateCommand extends Verb {
 
   @Option(
       names = "--show-cache",
-      description = "Say on standard error how much memory keys and values took.")
+      description = "Print the size of the key-value cache on standard error.")
   private boolean showCache;
 
   @Option(
@@ -201,7 +199,7 @@ final class GenerateCommand extends Verb {
 
   private TokenChoice choice() {
     if (beams == null) {
-      refuseWith("--length-penalty", lengthPenalty, "is of --beams: give both or none");
+      refuseWith("--length-penalty", lengthPenalty, "needs --beams: give both or none");
       return new SamplingSettings(
           temperature == null ? DEFAULT_TEMPERATURE : temperature,
           topK == null ? DEFAULT_TOP_K : topK,

@@ -16,8 +16,7 @@ import picocli.CommandLine.Option;
 /** {@code tributary model}: models as they lie on disk. No verb of it needs a connection. */
 @Command(
     name = "model",
-    description =
-        "Import pretrained models, export models, and look at what is in a model directory.",
+    description = "Import, export, inspect and compare models.",
     subcommands = {
       ModelImportCommand.class,
       ModelDescribeCommand.class,
@@ -35,14 +34,14 @@ final class ModelCommand extends Noun {
         names = "--model",
         paramLabel = "DIR",
         required = true,
-        description = "A model directory.")
+        description = "A model directory, such as runs/NAME/models in a coordinator's home.")
     Path directory;
   }
 
   /** {@code model show}: a model's tensors, and what of them is trained and travels. */
   @Command(
       name = "show",
-      description = "Print a model's tensors, its parameters, and what an update of it weighs.",
+      description = "Print a model's tensors, its parameters, and the size of an update.",
       footer = {
         "",
         "Examples:",
@@ -65,13 +64,15 @@ final class ModelCommand extends Noun {
   /** {@code model diff}: how far two models of one layout are from each other. */
   @Command(
       name = "diff",
-      description =
-          "Print for each tensor how far a second model is from a first: the length of the"
-              + " difference, its ratio to the first, and the largest change of one value.",
+      description = {
+"Compare two models with the same tensors.",
+"For each tensor it prints the L2 norm of the difference, that norm relative to the"
+ + " first model's tensor, the largest change, and how many values changed."
+},
       footer = {
         "",
         "Example:",
-        "  tributary model diff --model minilm --model home/runs/NAME/models"
+        "  tributary model diff --model start --model home/runs/NAME/models"
       })
   static final class Diff extends Verb {
     @Mixin private Output output;
@@ -80,7 +81,7 @@ final class ModelCommand extends Noun {
         names = "--model",
         paramLabel = "DIR",
         required = true,
-        description = "A model directory; given twice, for the first and the second.")
+        description = "A model directory. Give it twice: the first model, then the second.")
     private List<Path> models;
 
     @Override
@@ -109,9 +110,10 @@ final class ModelCommand extends Noun {
   /** {@code model merge}: a model without its adapters, which answers the same. */
   @Command(
       name = "merge",
-      description =
-          "Add a model's LoRA adapters into the matrices they stand beside, as a model of its own:"
-              + " the same answers, nothing extra to compute or to export.",
+      description = {
+"Add a model's LoRA adapters into its matrices.",
+"The result is a new model without adapters that gives the same answers."
+},
       footer = {
         "",
         "Example:",

@@ -22,9 +22,12 @@ import picocli.CommandLine.Option;
 /** {@code tributary model describe}: what a job must say of a network that a file describes. */
 @Command(
     name = "describe",
-    description =
-        "Print the model block of a job for a network of your own: the digest of its file and its"
-            + " tensors. Only give it a file that you trust: DL4J lets it choose classes.",
+    description = {
+"Print the model block of a job for your own DL4J or SameDiff network.",
+"The block has the file's digest and the network's tensors. Use only files that you"
+ + " trust: reading one creates objects of the Java classes that it names. See"
+ + " docs/trainers.md."
+},
     footer = {
       "",
       "Examples:",
@@ -33,7 +36,7 @@ import picocli.CommandLine.Option;
       "    --out start"
     })
 final class ModelDescribeCommand extends Verb {
-  @Option(names = "--network", required = true, description = "The file that describes it.")
+  @Option(names = "--network", required = true, description = "DL4J's JSON of the network, or a saved SameDiff graph.")
   private Path network;
 
   @Option(
@@ -45,17 +48,16 @@ final class ModelDescribeCommand extends Verb {
   @Option(
       names = "--freeze",
       split = ",",
-      description = "Names of tensors that training leaves as they are.")
+      description = "Names of tensors that are not trained.")
   private Set<String> frozen = Set.of();
 
   @Option(
       names = "--out",
-      description =
-          "Also make a model directory of the network's own first values, for"
-              + " model.initial-weights; never overwritten.")
+      description = "Also write the network's own first weights as a model directory, for"
+ + " model.initial-weights; never overwritten.")
   private Path out;
 
-  @Option(names = "--seed", description = "Of those first values. Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--seed", description = "Seed of the first weights. Default: ${DEFAULT-VALUE}.")
   private long seed;
 
   @Option(names = "--output", description = "text (YAML) or json. Default: ${DEFAULT-VALUE}.")

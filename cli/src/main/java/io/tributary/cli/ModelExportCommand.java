@@ -15,11 +15,11 @@ import picocli.CommandLine.Option;
 /** {@code tributary model export}: a model as other programs read it. */
 @Command(
     name = "export",
-    description =
-        "Write a model for other programs: a Hugging Face directory (safetensors) in the names of"
-            + " BERT, GPT-2 or Llama, a GGUF file for llama.cpp and what is built on it (Llama's"
-            + " kind, tokens are bytes), DL4J's zip (LSTM), or ONNX (tables, pictures). A part of the model that a format"
-            + " cannot say is refused by name; adapters are merged. See docs/export.md.",
+    description = {
+"Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX.",
+"LoRA adapters are merged. A model that the format cannot hold exactly is refused."
+ + " See docs/export.md."
+},
     footer = {
       "",
       "Examples:",
@@ -30,7 +30,8 @@ import picocli.CommandLine.Option;
 final class ModelExportCommand extends ModelCommand.Question {
   private static final double NANOS = 1e9;
 
-  @Option(names = "--format", required = true, description = "safetensors, gguf, dl4j or onnx.")
+  @Option(names = "--format", required = true, description = "safetensors (BERT, GPT-2, Llama), gguf (Llama that reads bytes), dl4j (LSTM) or onnx"
+ + " (tables, pictures).")
   private ModelExport.Format format;
 
   @Option(

@@ -19,12 +19,13 @@ import picocli.CommandLine.Option;
 /** {@code tributary model import}: makes a model directory of pretrained weights. */
 @Command(
     name = "import",
-    description =
-        "Make a model directory of pretrained weights: a Hugging Face directory of kind bert, gpt2"
-            + " or llama (config.json, model.safetensors, tokenizer.json), an ONNX file of BERT's"
-            + " kind with its tokenizer.json beside it, or a jar with both; or a model directory of"
-            + " Tributary's own, such as another coordinator's newest model. What a model has and"
-            + " Tributary has not is refused by name.",
+    description = {
+"Make a model directory from pretrained weights.",
+"It reads a Hugging Face directory of a BERT, GPT-2 or Llama model (config.json,"
+ + " model.safetensors, tokenizer.json), an ONNX file of a BERT model with its"
+ + " tokenizer.json beside it, or a jar with both. It also copies a model directory of"
+ + " Tributary's. See docs/pretrained.md."
+},
     footer = {
       "",
       "Examples:",
@@ -49,34 +50,31 @@ final class ModelImportCommand extends Verb {
 
   @Option(
       names = "--head",
-      description =
-          "masked-lm, causal-lm or classification. Default: the language model's that it is.")
+      description = "masked-lm, causal-lm or classification. Default: the head that the source has.")
   private HeadRules.Kind head;
 
-  @Option(names = "--classes", description = "How many, for a classification head.")
+  @Option(names = "--classes", description = "The number of classes, for --head classification.")
   private Integer classes;
 
   @Option(
       names = "--pooling",
-      description = "mean or first: what a classification head looks at. Default: mean.")
+      description = "For --head classification: mean (of all tokens) or first (token). Default: mean.")
   private HeadRules.Pooling pooling;
 
   @Option(
       names = "--context-length",
-      description =
-          "Most tokens at once. Default: as the model was trained for, at most "
-              + ImportOptions.DEFAULT_CONTEXT_LENGTH
-              + ".")
+      description = "Most tokens that the model reads at once. Default: as in the source, at most "
+ + ImportOptions.DEFAULT_CONTEXT_LENGTH + ".")
   private Integer contextLength;
 
   @Option(
       names = "--freeze-embeddings",
-      description = "Training leaves token and position embeddings as they are.")
+      description = "Mark token and position embeddings as not trained.")
   private boolean freezeEmbeddings;
 
   @Option(
       names = "--seed",
-      description = "Of a new classifier's first weights. Default: ${DEFAULT-VALUE}.")
+      description = "Seed of a new classifier's first weights. Default: ${DEFAULT-VALUE}.")
   private long seed = ImportOptions.DEFAULTS.seed();
 
   @Mixin private Output output;

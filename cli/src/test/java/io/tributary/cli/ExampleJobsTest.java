@@ -2,6 +2,7 @@ package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.SiteConfig;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelPresets;
@@ -33,6 +34,16 @@ class ExampleJobsTest {
     JobSpec job = JobSpec.read(JOBS.resolveSibling("iris").resolve("job.yaml"));
     assertThat(job.objective()).isEqualTo(Objective.CUSTOM);
     assertThat(job.model().config().layout().parameterCount()).isEqualTo(4 * 8 + 8 + 8 * 3 + 3);
+  }
+
+  @Test
+  void theSitesOfTheIrisesRunSideBySideWithTheFilesThatCertsIssueWrites() {
+    Path iris = JOBS.resolveSibling("iris").toAbsolutePath().normalize();
+    for (String name : List.of("north", "south")) {
+      SiteConfig site = SiteConfig.read(iris.resolve(name + ".yaml"));
+      assertThat(site.tls()).isEqualTo(SiteConfig.Tls.in(iris.resolve("pki/sites/" + name)));
+      assertThat(site.homePath()).isEqualTo(iris.resolve(name + "-home"));
+    }
   }
 
   @Test

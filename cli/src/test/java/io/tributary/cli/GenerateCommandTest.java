@@ -163,7 +163,7 @@ class GenerateCommandTest {
     refused(run("--prompt", "x", "--top-p", "2"), "top-p is 2.0");
     refused(run("--prompt", "x", "--beams", "65"), "beams is 65");
     refused(run("--prompt", "x", "--beams", "2", "--top-k", "3"), "--top-k does not go with");
-    refused(run("--prompt", "x", "--length-penalty", "2"), "--length-penalty is of --beams");
+    refused(run("--prompt", "x", "--length-penalty", "2"), "--length-penalty needs --beams");
     refused(run("--prompt", "x", "--stop", "\\q"), "unknown escape");
   }
 

@@ -81,7 +81,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
     @Option(
         names = "--seed",
-        description = "Of the held-out patients and the batches. Default: the job's.")
+        description = "Seed of the held-out patients and the batches. Default: the job's.")
     private Long seed;
 
     @Option(names = "--masked", description = MASKED)

@@ -10,22 +10,21 @@ import picocli.CommandLine.Option;
 public final class ShakespeareOptions extends DemoOptions {
   @Option(
       names = "--sites",
-      description =
-          "How many: the largest roles, and one chorus of the rest. Default: ${DEFAULT-VALUE}.")
+      description = "Number of sites: the largest roles, and one for all others. Default: ${DEFAULT-VALUE}.")
   int sites = 9;
 
-  @Option(names = "--rounds", description = "How many. Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--rounds", description = "Number of rounds. Default: ${DEFAULT-VALUE}.")
   int rounds = 10;
 
   @Option(
       names = "--seed",
-      description = "Of weights, selection, splits and batches. Default: ${DEFAULT-VALUE}.")
+      description = "Seed of weights, selection, splits and batches. Default: ${DEFAULT-VALUE}.")
   long seed = 42;
 
   @Option(names = "--no-kill", description = "Kill no site.")
   boolean noKill;
 
-  @Option(names = "--no-baseline", description = "Train nobody alone for comparison.")
+  @Option(names = "--no-baseline", description = "Skip the comparison with the largest site alone.")
   boolean noBaseline;
 
   @Option(names = "--masked", description = MASKED)

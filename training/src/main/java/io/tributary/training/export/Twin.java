@@ -51,10 +51,10 @@ enum Twin {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           config instanceof TableConfig
-              ? "the model reads tables and has no twin: `tributary predict` uses it as it is, and --format onnx writes it"
+              ? "the model reads tables or pictures: use --format onnx, or `tributary predict` without an export"
               : config instanceof ExternalConfig
                   ? "the model is an external network, which only the programs of its sites know"
-                  : "the model is recurrent, and the twins are transformers: use --format dl4j");
+                  : "the model is recurrent, and this format is for transformers: use --format dl4j");
     }
     if (model.stack() == Stack.ENCODER_DECODER) {
       throw refused("model.stack", model.stack(), "BERT, GPT-2 and Llama have one stack");
@@ -135,13 +135,13 @@ enum Twin {
 
   private void require(boolean holds, String key, Object value, Object twins) {
     if (!holds) {
-      throw refused(key, value, "its nearest twin, " + shown + ", has " + twins);
+      throw refused(key, value, "the nearest family, " + shown + ", has " + twins);
     }
   }
 
   private static UserErrorException refused(String key, Object value, String why) {
     return new UserErrorException(
         UserErrorException.Kind.USAGE,
-        key + " is " + value + ", which no format that is written here can say: " + why);
+        key + " is " + value + ", which cannot be exported: " + why);
   }
 }

@@ -1,0 +1,8 @@
+# This site computes the network of iris.json with DL4J, inside its client.
+coordinator: {host: 127.0.0.1, port: 7443}
+home: north-home
+tls: {certificate: pki/sites/north/site.pem, key: pki/sites/north/site-key.pem, ca: pki/sites/north/ca.pem}
+trainers:
+  - program: iris.json
+    kind: multi-layer-network             # or computation-graph, samediff: docs/trainers.md
+    data: {path: north.csv, label: species}
