@@ -68,12 +68,11 @@ final class GenerateCommand extends Verb {
 
   @Option(
       names = "--max-tokens",
-      description = "Most tokens to generate. Default: " + DEFAULT_LENGTH + ", unless --max-bytes is given.")
+      description =
+          "Most tokens to generate. Default: " + DEFAULT_LENGTH + ", unless --max-bytes is given.")
   private Integer maxTokens;
 
-  @Option(
-      names = "--max-bytes",
-      description = "Most bytes to generate.")
+  @Option(names = "--max-bytes", description = "Most bytes to generate.")
   private Integer maxBytes;
 
   @Option(
@@ -98,12 +97,14 @@ final class GenerateCommand extends Verb {
 
   @Option(
       names = "--top-p",
-      description = "Draw among the likeliest tokens that together have this probability. Default: 1.")
+      description =
+          "Draw among the likeliest tokens that together have this probability. Default: 1.")
   private Double topP;
 
   @Option(
       names = "--repetition-penalty",
-      description = "Above 1, tokens that have occurred become less likely. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Above 1, tokens that have occurred become less likely. Default: ${DEFAULT-VALUE}.")
   private double repetitionPenalty = 1;
 
   @Option(

@@ -65,10 +65,10 @@ final class ModelCommand extends Noun {
   @Command(
       name = "diff",
       description = {
-"Compare two models with the same tensors.",
-"For each tensor it prints the L2 norm of the difference, that norm relative to the"
- + " first model's tensor, the largest change, and how many values changed."
-},
+        "Compare two models with the same tensors.",
+        "For each tensor it prints the L2 norm of the difference, that norm relative to the"
+            + " first model's tensor, the largest change, and how many values changed."
+      },
       footer = {
         "",
         "Example:",
@@ -111,9 +111,9 @@ final class ModelCommand extends Noun {
   @Command(
       name = "merge",
       description = {
-"Add a model's LoRA adapters into its matrices.",
-"The result is a new model without adapters that gives the same answers."
-},
+        "Add a model's LoRA adapters into its matrices.",
+        "The result is a new model without adapters that gives the same answers."
+      },
       footer = {
         "",
         "Example:",

@@ -23,11 +23,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "describe",
     description = {
-"Print the model block of a job for your own DL4J or SameDiff network.",
-"The block has the file's digest and the network's tensors. Use only files that you"
- + " trust: reading one creates objects of the Java classes that it names. See"
- + " docs/trainers.md."
-},
+      "Print the model block of a job for your own DL4J or SameDiff network.",
+      "The block has the file's digest and the network's tensors. Use only files that you"
+          + " trust: reading one creates objects of the Java classes that it names. See"
+          + " docs/trainers.md."
+    },
     footer = {
       "",
       "Examples:",
@@ -36,7 +36,10 @@ import picocli.CommandLine.Option;
       "    --out start"
     })
 final class ModelDescribeCommand extends Verb {
-  @Option(names = "--network", required = true, description = "DL4J's JSON of the network, or a saved SameDiff graph.")
+  @Option(
+      names = "--network",
+      required = true,
+      description = "DL4J's JSON of the network, or a saved SameDiff graph.")
   private Path network;
 
   @Option(
@@ -45,16 +48,14 @@ final class ModelDescribeCommand extends Verb {
       description = "multi-layer-network, computation-graph or samediff.")
   private String kind;
 
-  @Option(
-      names = "--freeze",
-      split = ",",
-      description = "Names of tensors that are not trained.")
+  @Option(names = "--freeze", split = ",", description = "Names of tensors that are not trained.")
   private Set<String> frozen = Set.of();
 
   @Option(
       names = "--out",
-      description = "Also write the network's own first weights as a model directory, for"
- + " model.initial-weights; never overwritten.")
+      description =
+          "Also write the network's own first weights as a model directory, for"
+              + " model.initial-weights; never overwritten.")
   private Path out;
 
   @Option(names = "--seed", description = "Seed of the first weights. Default: ${DEFAULT-VALUE}.")

@@ -16,10 +16,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "export",
     description = {
-"Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX.",
-"LoRA adapters are merged. A model that the format cannot hold exactly is refused."
- + " See docs/export.md."
-},
+      "Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX.",
+      "LoRA adapters are merged. A model that the format cannot hold exactly is refused."
+          + " See docs/export.md."
+    },
     footer = {
       "",
       "Examples:",
@@ -30,8 +30,12 @@ import picocli.CommandLine.Option;
 final class ModelExportCommand extends ModelCommand.Question {
   private static final double NANOS = 1e9;
 
-  @Option(names = "--format", required = true, description = "safetensors (BERT, GPT-2, Llama), gguf (Llama that reads bytes), dl4j (LSTM) or onnx"
- + " (tables, pictures).")
+  @Option(
+      names = "--format",
+      required = true,
+      description =
+          "safetensors (BERT, GPT-2, Llama), gguf (Llama that reads bytes), dl4j (LSTM) or onnx"
+              + " (tables, pictures).")
   private ModelExport.Format format;
 
   @Option(

@@ -20,12 +20,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "import",
     description = {
-"Make a model directory from pretrained weights.",
-"It reads a Hugging Face directory of a BERT, GPT-2 or Llama model (config.json,"
- + " model.safetensors, tokenizer.json), an ONNX file of a BERT model with its"
- + " tokenizer.json beside it, or a jar with both. It also copies a model directory of"
- + " Tributary's. See docs/pretrained.md."
-},
+      "Make a model directory from pretrained weights.",
+      "It reads a Hugging Face directory of a BERT, GPT-2 or Llama model (config.json,"
+          + " model.safetensors, tokenizer.json), an ONNX file of a BERT model with its"
+          + " tokenizer.json beside it, or a jar with both. It also copies a model directory of"
+          + " Tributary's. See docs/pretrained.md."
+    },
     footer = {
       "",
       "Examples:",
@@ -50,7 +50,8 @@ final class ModelImportCommand extends Verb {
 
   @Option(
       names = "--head",
-      description = "masked-lm, causal-lm or classification. Default: the head that the source has.")
+      description =
+          "masked-lm, causal-lm or classification. Default: the head that the source has.")
   private HeadRules.Kind head;
 
   @Option(names = "--classes", description = "The number of classes, for --head classification.")
@@ -58,13 +59,16 @@ final class ModelImportCommand extends Verb {
 
   @Option(
       names = "--pooling",
-      description = "For --head classification: mean (of all tokens) or first (token). Default: mean.")
+      description =
+          "For --head classification: mean (of all tokens) or first (token). Default: mean.")
   private HeadRules.Pooling pooling;
 
   @Option(
       names = "--context-length",
-      description = "Most tokens that the model reads at once. Default: as in the source, at most "
- + ImportOptions.DEFAULT_CONTEXT_LENGTH + ".")
+      description =
+          "Most tokens that the model reads at once. Default: as in the source, at most "
+              + ImportOptions.DEFAULT_CONTEXT_LENGTH
+              + ".")
   private Integer contextLength;
 
   @Option(

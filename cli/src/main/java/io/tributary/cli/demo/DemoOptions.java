@@ -7,10 +7,14 @@ import picocli.CommandLine.Option;
 abstract class DemoOptions {
   static final String MASKED = "Mask the updates: the coordinator learns only their sum.";
 
-  @Option(names = "--home", description = "Keep all files in this directory, which must be new or empty.")
+  @Option(
+      names = "--home",
+      description = "Keep all files in this directory, which must be new or empty.")
   Path home;
 
-  @Option(names = "--keep", description = "Keep the temporary directory with the model and the logs.")
+  @Option(
+      names = "--keep",
+      description = "Keep the temporary directory with the model and the logs.")
   boolean keep;
 
   /** Whether the files are there after the demo. */

@@ -10,7 +10,8 @@ import picocli.CommandLine.Option;
 public final class ShakespeareOptions extends DemoOptions {
   @Option(
       names = "--sites",
-      description = "Number of sites: the largest roles, and one for all others. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Number of sites: the largest roles, and one for all others. Default: ${DEFAULT-VALUE}.")
   int sites = 9;
 
   @Option(names = "--rounds", description = "Number of rounds. Default: ${DEFAULT-VALUE}.")

@@ -30,8 +30,9 @@ public final class SpamOptions extends DemoOptions {
 
   @Option(
       names = "--tune",
-      description = "What is trained: head, lora or full. The last two take hours."
- + " Default: ${DEFAULT-VALUE}.")
+      description =
+          "What is trained: head, lora or full. The last two take hours."
+              + " Default: ${DEFAULT-VALUE}.")
   Tune tune = Tune.HEAD;
 
   @Option(
@@ -49,7 +50,9 @@ public final class SpamOptions extends DemoOptions {
       description = "The jar or directory of all-MiniLM-L6-v2. Default: fetched by Maven.")
   Path model;
 
-  @Option(names = "--no-baseline", description = "Skip the comparisons with each site alone and with all mails in one place.")
+  @Option(
+      names = "--no-baseline",
+      description = "Skip the comparisons with each site alone and with all mails in one place.")
   boolean noBaseline;
 
   /** What is trained. */

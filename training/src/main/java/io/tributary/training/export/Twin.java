@@ -141,7 +141,6 @@ enum Twin {
 
   private static UserErrorException refused(String key, Object value, String why) {
     return new UserErrorException(
-        UserErrorException.Kind.USAGE,
-        key + " is " + value + ", which cannot be exported: " + why);
+        UserErrorException.Kind.USAGE, key + " is " + value + ", which cannot be exported: " + why);
   }
 }
