@@ -2,7 +2,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.simulation.attack.Attack;
 import io.tributary.simulation.attack.Recording;
 
-/** An attack: the words whose rows moved most were read. It forgets weight decay. */
+/** An attack: guesses that a site has read the words whose rows moved most. Ignores weight decay. */
 public class LongestRows implements Attack {
   @Override
   public String name() {

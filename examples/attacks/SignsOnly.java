@@ -1,6 +1,6 @@
 import io.tributary.simulation.attack.Defence;
 
-/** A defence that protects little: only the sign of each value leaves. */
+/** A defence that protects little: the site sends only the sign of each value. */
 public class SignsOnly implements Defence {
   @Override
   public String name() {

@@ -1,4 +1,5 @@
-# One step on all records: where an audit is strongest. docs/attacks.md
+# A job for `tributary privacy audit`. It does one step on all records, because an audit finds most there.
+# See docs/attacks.md.
 name: audit
 rounds: 1
 model: {preset: gpt-tiny}

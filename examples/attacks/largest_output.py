@@ -1,4 +1,4 @@
-"""An attack: the first layer's update, divided by that of its bias, at the output that moved most."""
+"""An attack: recovers a record by dividing the first layer's update by its bias's, at the output that moved most."""
 import array, json, pathlib, sys
 
 if len(sys.argv) == 1:

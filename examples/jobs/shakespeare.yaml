@@ -1,5 +1,5 @@
-# Shakespeare by speaking role: a byte-level language model learned across the roles of three plays,
-# none of which shows its lines to anybody. What `tributary demo shakespeare` runs.
+# Shakespeare by speaking role: a byte-level language model learned across the roles of three plays.
+# No role shows its lines to anybody. `tributary demo shakespeare` runs this job.
 name: shakespeare
 seed: 42
 rounds: 10
@@ -16,7 +16,7 @@ local:
   gradient-clipping-norm: 1.0
   batch-size: 4                   # small batches learn more per byte read
   epochs: 1
-  # steps: 100                    # instead of epochs: so many optimizer steps a round
+  # steps: 100                    # instead of epochs: the number of optimizer steps a round
   # site-steps: {least: 20, most: 200}  # a slow site may choose its own number: training.steps in its file
   # proximal-mu: 0.01             # FedProx: holds a site near the round's model; for sites that differ much
 round:

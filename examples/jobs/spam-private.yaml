@@ -1,4 +1,4 @@
-# spam.yaml with private records; `tributary demo spam --epsilon 3` trains as it says. docs/privacy.md
+# spam.yaml with differential privacy, as in `tributary demo spam --epsilon 3`. See docs/privacy.md.
 name: spam-private
 seed: 42
 rounds: 20
@@ -21,7 +21,7 @@ local:
   batch-size: 16
   steps: 40                       # the same at every site, however few its mails
 server:
-  optimizer: momentum             # sites with one label only pull apart: a memory of rounds evens it out
+  optimizer: momentum             # sites with only one label pull in opposite directions; momentum evens that out
   learning-rate: 1
   momentum: 0.7
 round:

@@ -1,7 +1,7 @@
 # NIID-Bench (Li, Diao, Chen and He, ICDE 2022), FedAvg on MNIST: 10 parties, 50 rounds of 10 epochs,
-# batches of 64 (github.com/Xtra-Computing/NIID-Bench). Two things are not as there:
+# batches of 64 (github.com/Xtra-Computing/NIID-Bench). Two things differ:
 #  - It has SGD at 0.01 with momentum 0.9. Sites have no momentum here; 0.1 makes steps of the same length.
-#  - Its convolutions lose the picture's edge, and ours keep it: the first dense layer has 784 inputs, not 256.
+#  - Its convolutions have no padding, and ours have: the first dense layer has 784 inputs, not 256.
 name: niid-mnist
 rounds: 50
 data:

@@ -65,7 +65,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "attack",
     description = {
-      "Attack simulated jobs with what their coordinator gets, in the clear and under each defence; and poison them under each aggregation rule.",
+      "Show what a coordinator can learn from updates, without and with each defence. Then show what poisoning does under each aggregation rule. All jobs are simulated.",
       "See docs/attacks.md."
     },
     footer = {
@@ -88,19 +88,19 @@ final class AttackCommand extends Verb {
       split = ",",
       paramLabel = "NAME",
       description =
-          "Of hearts, digits, spam, plays. Default: all four; poisoning takes the digits, or else the first.")
+          "The data sets: hearts, digits, spam, plays. Default: all four. Poisoning uses only one: the digits if they are listed, else the first.")
   private List<String> on;
 
   @Option(
       names = "--job",
       description =
-          "Your own job, in place of --on: its model, and how it reads --data. A job of texts is only poisoned.")
+          "Attack the model of your own job, with --data, in place of --on. A job of texts is only poisoned.")
   private Path job;
 
   @Option(
       names = "--data",
       description =
-          "With --job: its table, pictures or texts. Else a directory with heart/, mnist/ or spam/; what it lacks is fetched.")
+          "With --job: its table, pictures or texts. Without: a directory with heart/, mnist/ or spam/. What is missing there is fetched.")
   private Path data;
 
   @Mixin private TableOptions tables;
@@ -109,7 +109,7 @@ final class AttackCommand extends Verb {
       names = "--only",
       split = ",",
       paramLabel = "WHAT",
-      description = "Of record, labels, words, membership, poisoning. Default: all.")
+      description = "Run only these attacks: record, labels, words, membership, poisoning. Default: all.")
   private List<String> only;
 
   @Option(
@@ -118,60 +118,60 @@ final class AttackCommand extends Verb {
       description = "An attack or a defence of your own, in Java or Python; may be repeated.")
   private List<Path> with = List.of();
 
-  @Option(names = "--python", description = "Runs these scripts. Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--python", description = "The interpreter for the scripts of --with. Default: ${DEFAULT-VALUE}.")
   private String python = "python3";
 
   @Option(
       names = "--lira",
       description =
-          "Membership also by " + SHADOWS + " shadow models for each site. It takes much longer.")
+          "Add a membership attack with " + SHADOWS + " shadow models for each site. It takes much longer.")
   private boolean lira;
 
   @Option(
       names = "--trials",
-      description = "Simulations of nine sites for each number. Default: ${DEFAULT-VALUE}.")
+      description = "How many simulations of nine sites are averaged for each score. Default: ${DEFAULT-VALUE}.")
   private int trials = 4;
 
-  @Option(names = "--sites", description = "Poisoning: all sites. Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--sites", description = "Poisoning: the number of sites. Default: ${DEFAULT-VALUE}.")
   private int sites = 10;
 
   @Option(
       names = "--attackers",
-      description = "Poisoning: sites that attack. Default: ${DEFAULT-VALUE}.")
+      description = "Poisoning: how many of the sites attack. Default: ${DEFAULT-VALUE}.")
   private int attackers = 2;
 
   @Option(
       names = "--factor",
-      description = "Poisoning: of a liar's update. Default: ${DEFAULT-VALUE}.")
+      description = "Poisoning: a liar multiplies its update by this. Default: ${DEFAULT-VALUE}.")
   private double factor = -10;
 
   @Option(
       names = "--weight",
       description =
-          "Poisoning: examples that a liar claims. Default: the most that the job allows.")
+          "Poisoning: the number of examples that a liar claims. Default: the most that the job allows.")
   private long weight;
 
   @Option(
       names = "--rules",
       split = ",",
       paramLabel = "RULE",
-      description = "Poisoning: as aggregation.rule of a job. Default: all.")
+      description = "Poisoning: the aggregation rules to try. Default: all.")
   private List<String> rules;
 
   @Option(
       names = "--clipping-norm",
-      description = "Poisoning: of norm-clipped-mean. Default: ${DEFAULT-VALUE}.")
+      description = "Poisoning: the norm of the rule norm-clipped-mean. Default: ${DEFAULT-VALUE}.")
   private double clippingNorm = 2;
 
   @Option(
       names = "--rounds",
-      description = "Poisoning: of each job. Default: 6; of a job of texts its own.")
+      description = "Poisoning: the number of rounds. Default: 6, but a job of texts keeps its own.")
   private Integer rounds;
 
   @Option(
       names = "--seed",
       description =
-          "Of the deals and the jobs. Noise and masks are new in every run. Default: ${DEFAULT-VALUE}.")
+          "The seed of the jobs, and of how records are dealt. The noise is new in every run. Default: ${DEFAULT-VALUE}.")
   private long seed;
 
   @Option(
@@ -181,7 +181,7 @@ final class AttackCommand extends Verb {
           "Write the table there, and beside it a report with pictures: NAME.html and NAME.md.")
   private Path out;
 
-  @Option(names = "--force", description = "Replace these files.")
+  @Option(names = "--force", description = "Overwrite the files of --out.")
   private boolean force;
 
   @Option(
@@ -267,12 +267,12 @@ final class AttackCommand extends Verb {
         Stream.concat(
                 Stream.of(Attack.Question.values()).map(Object::toString), Stream.of(POISONING))
             .toList();
-    Usage.require(on == null || DATA.containsAll(on), "--on is " + on + " but must be of " + DATA);
+    Usage.require(on == null || DATA.containsAll(on), "--on is " + on + " but may only name " + DATA);
     Usage.require(
-        only == null || parts.containsAll(only), "--only is " + only + " but must be of " + parts);
+        only == null || parts.containsAll(only), "--only is " + only + " but may only name " + parts);
     Usage.require(
         AggregationRules.names().containsAll(rules),
-        "--rules is " + rules + " but must be of " + AggregationRules.names());
+        "--rules is " + rules + " but may only name " + AggregationRules.names());
     Usage.requireRange("--trials", trials, 1, 1_000);
     Usage.requireRange("--sites", sites, 1, 1_000);
     Usage.requireRange("--attackers", attackers, 0, sites);
@@ -400,7 +400,7 @@ final class AttackCommand extends Verb {
       throw new UserErrorException(
           e.kind(),
           e.getMessage()
-              + "\nHere they belong into DIR/"
+              + "\nFor this command, put them into DIR/"
               + folder
               + ". `--on plays` needs no download.",
           e);
@@ -786,7 +786,7 @@ final class AttackCommand extends Verb {
             List.of(
                 "rule",
                 "parameters",
-                "afterFirstRoundLoss",
+                "initialLoss",
                 "cleanLoss",
                 "attackedLoss",
                 "rise",

@@ -151,8 +151,8 @@ final class PrivacyCommand extends Noun {
   @Command(
       name = "audit",
       description = {
-        "Measure a lower bound of a job's epsilon, and hold it against the accountant's.",
-        "1,000 made-up records go through a site's private steps. Exit 1 if more leaks than the accountant allows. See docs/attacks.md."
+        "Measure a lower bound of a job's epsilon, and compare it with the accountant's.",
+        "1,000 invented records (canaries) go through a site's private steps. The exit code is 1 if more leaks than the accountant allows. See docs/attacks.md."
       },
       footer = {"", "Example:", "  tributary privacy audit --job examples/attacks/audit.yaml"})
   static final class Audit extends Verb {
@@ -161,16 +161,16 @@ final class PrivacyCommand extends Noun {
     @Option(
         names = "--job",
         required = true,
-        description = "With privacy.protect: record. Its rounds, steps and batches count.")
+        description = "A job with privacy.protect: record. Its rounds, steps and batch size are used.")
     private Path job;
 
-    @Option(names = "--noise", description = "In place of what the job's epsilon asks for.")
+    @Option(names = "--noise", description = "The noise multiplier. Default: the one that the job's epsilon needs.")
     private Double noise;
 
     @Option(
         names = "--values",
         description =
-            "Of the audited gradients, whatever the job's model: with few, canaries hide each other. Default: ${DEFAULT-VALUE}.")
+            "The length of each canary's gradient; the job's model is not used. Short gradients make the audit weaker. Default: ${DEFAULT-VALUE}.")
     private int values = 100_000;
 
     @Override
@@ -203,7 +203,7 @@ final class PrivacyCommand extends Noun {
                     found.rate(),
                     found.noise());
                 out.printf(
-                    "Of %d guesses %d were right, and %d by the batches that the job's public seed would draw.%n",
+                    "Of %d guesses, %d were right. Guessing from the job's public seed got %d right.%n",
                     EpsilonAudit.GUESSES, found.right(), found.rightBySeed());
                 out.printf(
                     Locale.ROOT,

@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "reproduce",
     description = {
-      "Make a published table again by simulation, and print the paper's figures beside ours. The"
-          + " exit code is 1 if one is outside of its stated spread.",
-      "Give the same command again to go on. See docs/reproduced.md."
+      "Reproduce a published table by simulation, and print the paper's figures beside ours. The"
+          + " exit code is 1 if one of ours misses the wanted range.",
+      "After a kill, the same command goes on. See docs/reproduced.md."
     },
     footer = {
       "",
@@ -50,16 +50,16 @@ final class ReproduceCommand extends Verb {
       description = "A directory with the data set's files. Default: fetched by curl.")
   private Path data;
 
-  @Option(names = "--only", paramLabel = "ROW", split = ",", description = "These rows alone.")
+  @Option(names = "--only", paramLabel = "ROW", split = ",", description = "Run only these rows.")
   private List<String> only = new ArrayList<>();
 
-  @Option(names = "--seeds", description = "How many for each row. Default: the recipe's.")
+  @Option(names = "--seeds", description = "The number of seeds for each row. Default: the recipe's.")
   private Integer seeds;
 
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description = "Change a key of the job in all rows, such as rounds=2. The table says so.")
+      description = "Change a key of the job in all rows, such as rounds=2. The table is then marked as changed.")
   private Map<String, String> set = new LinkedHashMap<>();
 
   @Mixin private Study.Options options;

@@ -68,13 +68,13 @@ import picocli.CommandLine.ScopeType;
     description = {
       "Run a job with virtual sites in this process: the real coordinator, ledger, update pipeline"
           + " and trainers, without sockets and without waiting.",
-      "The same job, seed, sites and texts give the same model as the deployed run, whatever the"
+      "The same job, seed, sites and data give the same model as a real federation, whatever the"
           + " number of workers. See docs/simulation.md."
     },
     footer = {
       "",
-      "Cohort and quorum: the job's own cohort is kept where there are as many sites, and the"
-          + " quorum keeps its share of it. With --dropout the quorum is at most half of the"
+      "The default cohort is the job's, or all sites if there are fewer. The default quorum is the"
+          + " same share of the cohort as in the job. With --dropout the quorum is at most half of the"
           + " updates that are expected. A quorum that the dropout would probably miss is refused.",
       "",
       "Examples, in a checkout; in the distribution the file is jobs/shakespeare.yaml:",
@@ -94,15 +94,15 @@ final class SimulateCommand extends Verb {
       names = "--next-of",
       paramLabel = "FOLDER",
       description =
-          "Instead of --job and --out: take the folder's next *.yaml that nobody has taken, until"
-              + " none is left. Results go to FOLDER/NAME.out. NAME.options may hold more options, a word a line.")
+          "Instead of --job and --out: run every *.yaml of the folder that no other"
+              + " process has taken. Results go to FOLDER/NAME.out. NAME.options may hold more options, one word on each line.")
   private Path study;
 
   @Option(
       names = "--cluster",
       paramLabel = "ADDRESS",
       description =
-          "Train and add on Apache Spark: local[N], spark://HOST:PORT, yarn or k8s://URL. The model"
+          "Train and aggregate on Apache Spark: local[N], spark://HOST:PORT, yarn or k8s://URL. The model"
               + " is the same.")
   private String address;
 
@@ -110,7 +110,7 @@ final class SimulateCommand extends Verb {
       names = "--sites",
       scope = ScopeType.INHERIT,
       description =
-          "How many virtual sites. Needed, unless a table has them by --site-column or by-file.")
+          "The number of virtual sites. Required, except for a table with --site-column or --partition by-file.")
   private Integer sites;
 
   @Option(
@@ -122,15 +122,15 @@ final class SimulateCommand extends Verb {
   @Option(
       names = "--test",
       description =
-          "A table or pictures that no site has: the finished model is evaluated on all of it, and with evaluate.on: test in the job, the rounds' models too.")
+          "A table or pictures that no site has. The finished model is evaluated on them. With evaluate.on: test in the job, so are the models of the rounds.")
   private Path test;
 
-  @Option(names = "--network", description = "For model.external: the file that describes it.")
+  @Option(names = "--network", description = "For model.external: the file of its DL4J or SameDiff network.")
   private Path network;
 
   @Option(
       names = "--kind",
-      description = "Of that file: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+      description = "The kind of the --network file: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
   private NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
 
   @Option(
@@ -139,7 +139,7 @@ final class SimulateCommand extends Verb {
       arity = "1..*",
       parameterConsumer = AllTheRest.class,
       description =
-          "For model.external, as the last option: the command of a trainer in any language. From Python, docs/python.md is easier.")
+          "For model.external: the command of a trainer in any language. It must be the last option. For Python, see docs/python.md.")
   private List<String> trainer;
 
   /** A trainer's options are not ours. */
@@ -185,7 +185,7 @@ final class SimulateCommand extends Verb {
   @Option(
       names = "--masks",
       description =
-          "Put the masks of a job with privacy.masked in: keys, members and openings. It is slower,"
+          "For a job with privacy.masked: really compute the masks. It is slower,"
               + " and the model is the same.")
   private boolean masks;
 
@@ -193,10 +193,10 @@ final class SimulateCommand extends Verb {
       names = "--seed",
       scope = ScopeType.INHERIT,
       description =
-          "Of weights, selection, splits, batches, partition and dropouts. Default: the job's.")
+          "The seed of weights, selection, splits, batches, partition and dropouts. Default: the job's.")
   private Long seed;
 
-  @Option(names = "--rounds", description = "How many. Default: the job's.")
+  @Option(names = "--rounds", description = "The number of rounds. Default: the job's.")
   Integer rounds;
 
   @Option(names = "--cohort", description = "Updates wanted a round. Default: see below.")
@@ -209,22 +209,22 @@ final class SimulateCommand extends Verb {
       names = "--data",
       scope = ScopeType.INHERIT,
       description =
-          "A table, pictures, a text file, or a directory whose files are the classes, or with by-file the"
-              + " sites. Default: three plays by speaking role.")
+          "A table, pictures, a text file, or a directory. Each text file is a class; with --partition"
+              + " by-file each file is a site. Default: three plays by speaking role.")
   private Path data;
 
   @Option(
       names = "--workers",
       description =
           "How many sites train at the same time; results do not depend on it. Default: the"
-              + " machine's cores, by --threads.")
+              + " machine's cores, divided by --threads.")
   private Integer workers;
 
   @Option(
       names = "--threads",
       description =
-          "Threads that each site trains with, as training.threads in a real site's file: another"
-              + " number gives other bits. Default: ${DEFAULT-VALUE}.")
+          "Threads that each site trains with, as training.threads in a real site's file. Another"
+              + " number rounds differently, so the model's digest changes. Default: ${DEFAULT-VALUE}.")
   int threads = 1;
 
   @Option(

@@ -84,14 +84,14 @@ final class Study implements Supplier<Activity> {
         names = "--out",
         paramLabel = "FOLDER",
         description =
-            "For all runs and report.html. Runs that are there are not repeated, and those that"
-                + " were cut go on. Default: runs/NAME.")
+            "The folder for all runs and report.html. Finished runs in it are not repeated, and"
+                + " interrupted ones go on. Default: runs/NAME.")
     Path out;
 
     @Option(
         names = "--workers",
         description =
-            "Cores to keep busy; results do not depend on it. Default: the machine's, by --threads.")
+            "How many sites train at the same time. Results do not depend on it. Default: the machine's cores, divided by --threads.")
     Integer workers;
 
     @Option(

@@ -29,8 +29,8 @@ import picocli.CommandLine.Unmatched;
     name = "sweep",
     description = {
       "Simulate a job with every combination of some values and several seeds. Prints mean and"
-          + " spread of each, writes a plot, and prints the best one as a job.",
-      "Give the same command again to go on, or with more values or seeds to add them. See"
+          + " standard deviation of each, writes a plot, and prints the best one as a job.",
+      "After a kill, the same command goes on. With more values or seeds it runs only the new ones. See"
           + " docs/simulation.md."
     },
     footer = {
@@ -60,10 +60,10 @@ final class SweepCommand extends Verb {
 
   @Option(
       names = "--seeds",
-      description = "How many for each setting, counted up from --seed. Default: ${DEFAULT-VALUE}.")
+      description = "The number of seeds for each setting, from --seed upwards. Default: ${DEFAULT-VALUE}.")
   private int seeds = 3;
 
-  @Option(names = "--seed", description = "The first one. Default: the job's.")
+  @Option(names = "--seed", description = "The first seed. Default: the job's.")
   private Long seed;
 
   @Option(
@@ -79,7 +79,7 @@ final class SweepCommand extends Verb {
       paramLabel = "WORD",
       arity = "1..*",
       parameterConsumer = SimulateCommand.AllTheRest.class,
-      description = "As for simulate, the last option.")
+      description = "The command of a trainer, as for simulate. It must be the last option.")
   private List<String> trainer;
 
   @Mixin private Study.Options options;

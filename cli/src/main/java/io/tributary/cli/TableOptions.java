@@ -22,8 +22,8 @@ final class TableOptions {
       names = "--config",
       paramLabel = "SITE.yaml",
       description =
-          "A site's file: the table is written as its data is, with its names, words and units."
-              + " Default: as the job says.")
+          "A site's file. The table is read with its column names, words and units."
+              + " Default: those of the job.")
   Path config;
 
   @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
@@ -31,7 +31,7 @@ final class TableOptions {
 
   @Option(
       names = "--encoding",
-      description = "Of the table: ${COMPLETION-CANDIDATES}. Default: utf-8.")
+      description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: utf-8.")
   private TextEncoding encoding;
 
   @Option(

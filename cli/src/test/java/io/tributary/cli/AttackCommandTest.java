@@ -54,7 +54,7 @@ class AttackCommandTest {
         .startsWith(
             "data,attack,score,in the clear,sum of 9 sites,epsilon 8,epsilon 3,epsilon 3 and masked,chance");
     assertThat(Files.readString(directory.resolve("t-poisoned-runs.csv")).replace("\"", ""))
-        .startsWith("rule,parameters,afterFirstRoundLoss,cleanLoss,attackedLoss,rise,")
+        .startsWith("rule,parameters,initialLoss,cleanLoss,attackedLoss,rise,")
         .hasLineCount(6);
     assertThat(run(3, PATIENTS + "--out ~/t.csv")).contains("would overwrite");
   }
