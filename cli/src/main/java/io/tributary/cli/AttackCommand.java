@@ -228,8 +228,12 @@ final class AttackCommand extends Verb {
                 .or(() -> corpora.stream().findFirst()),
             directory.resolve(POISONING));
       }
-    } catch (RuntimeException e) {
-      throw Extensions.blamed(e, with).map(RuntimeException.class::cast).orElse(e);
+    } catch (IOException | RuntimeException e) {
+      Optional<UserErrorException> own = Extensions.blamed(e, with);
+      if (own.isPresent()) {
+        throw own.get();
+      }
+      throw e;
     }
     Usage.require(
         !report.isEmpty(),

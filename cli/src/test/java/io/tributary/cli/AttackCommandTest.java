@@ -99,6 +99,44 @@ class AttackCommandTest {
   }
 
   @Test
+  void aBrokenJavaAttackIsBlamedAndNotTributary() throws IOException {
+    String source =
+        """
+        import io.tributary.simulation.attack.*;
+        public class Mine implements Attack {
+          static int number = Integer.parseInt("1");
+          public Question question() { return Question.RECORD; }
+          public double[] answer(Recording recording, int site) throws java.io.IOException {
+            throw new java.io.IOException("no file");
+          }
+        }
+        """;
+    Path file = directory.resolve("Mine.java");
+    String attack = PATIENTS + "--only record --with ~/Mine.java";
+
+    Files.writeString(file, source.replace("\"1\"", "\"one\""));
+    assertThat(run(1, attack)).contains("Mine.java has failed in line 3");
+    Files.writeString(file, source.replace("Question.RECORD", "null"));
+    assertThat(run(2, attack)).contains("Mine.java: name() and question() must not return null");
+    Files.writeString(file, source);
+    assertThat(run(1, attack)).contains("Mine.java has failed in line 6", "no file");
+  }
+
+  @Test
+  @Tag("slow")
+  void aScriptThatRuinsTheUpdateIsToldHow() throws IOException {
+    assumeTrue(Files.isExecutable(Path.of(PYTHON)), "needs Python");
+    Path file = directory.resolve("mine.py");
+    String start = "import os, sys\nif len(sys.argv) == 1: sys.exit(print('defence'))\n";
+    String attack = PATIENTS + "--only record --python " + PYTHON + " --with ~/mine.py";
+
+    Files.writeString(file, start + "os.remove(sys.argv[1])");
+    assertThat(run(1, attack)).contains("mine.py has removed the update's file");
+    Files.writeString(file, start + "open(sys.argv[1], 'r+b').write(bytes([255] * 4))");
+    assertThat(run(1, attack)).contains("defence \"mine\" has failed", "not finite, or beyond 8.0");
+  }
+
+  @Test
   void anAuditSaysWhenItProvesNothing() {
     String audit = "privacy audit --job ../examples/attacks/audit.yaml --values 1000";
 

@@ -179,6 +179,13 @@ class SweepTest {
     Files.writeString(directory.resolve("a.gz"), "no archive");
     assertThat(run("reproduce ~ --data ~ --out ~/r").err())
         .contains("a.gz is missing, or has not the SHA-256");
+
+    Path table = directory.resolve("table.yaml");
+    String whole = Files.readString(table);
+    Files.writeString(table, whole.replace("--sites, 2", "--sites, null"));
+    assertThat(run("reproduce ~ --data ~").err()).contains("a word of simulate is missing");
+    Files.writeString(table, whole.replace("seeds: 1", "seeds: 0"));
+    assertThat(run("reproduce ~ --data ~").err()).contains("table.yaml", "seeds is 0");
   }
 
   @Test

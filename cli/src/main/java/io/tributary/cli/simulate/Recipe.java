@@ -69,7 +69,7 @@ public record Recipe(
         Checks.positive("rows: within", within);
       }
       set = set == null ? Map.of() : set;
-      simulate = simulate == null ? List.of() : List.copyOf(simulate);
+      simulate = simulate == null ? List.of() : words(simulate);
     }
 
     /** The changed keys, each value as YAML. */
@@ -98,8 +98,10 @@ public record Recipe(
     Checks.required("paper", paper);
     Checks.required("files", files);
     Checks.required("simulate", simulate);
+    simulate = words(simulate);
     Checks.required("score", score);
     Checks.required("seeds", seeds);
+    Checks.atLeast("seeds", seeds, 1);
     Checks.required("rows", rows == null || rows.isEmpty() ? null : rows);
     rows.forEach(row -> Checks.required("an entry of rows", row));
     if (rows.stream().map(Row::name).distinct().count() < rows.size()) {
@@ -113,6 +115,11 @@ public record Recipe(
             throw new IllegalArgumentException("files has " + name + ", which is no file's name");
           }
         });
+  }
+
+  private static List<String> words(List<String> options) {
+    options.forEach(word -> Checks.required("a word of simulate", word, "the list"));
+    return List.copyOf(options);
   }
 
   /** What a row is judged by. */

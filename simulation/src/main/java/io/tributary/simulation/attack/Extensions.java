@@ -108,10 +108,15 @@ public final class Extensions {
               .loadClass(name)
               .getConstructor()
               .newInstance();
+      if (made instanceof Attack attack
+          ? attack.question() == null || attack.name() == null
+          : made instanceof Defence defence && defence.name() == null) {
+        throw UserErrorException.usage(file + ": name() and question() must not return null");
+      }
       if (made instanceof Attack || made instanceof Defence) {
         return made;
       }
-    } catch (ReflectiveOperationException e) {
+    } catch (ReflectiveOperationException | LinkageError e) {
       throw UserErrorException.usage(wanted, e);
     }
     throw UserErrorException.usage(wanted);
@@ -227,6 +232,10 @@ public final class Extensions {
         Path file = own.path().resolve("update.f32");
         ModelDirectory.write(file, update);
         String unused = script.run(file.toString());
+        if (!Files.isRegularFile(file)) {
+          throw UserErrorException.failed(
+              script.file() + " has removed the update's file, but must leave the update in it");
+        }
         try (FloatFile changed = FloatFile.open(file)) {
           if (changed.sizeBytes() != (long) update.length * Float.BYTES) {
             throw UserErrorException.failed(

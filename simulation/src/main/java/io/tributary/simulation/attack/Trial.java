@@ -181,8 +181,8 @@ public final class Trial {
             SimulationListener.SILENT);
     if (!result.isCompleted()) {
       throw UserErrorException.failed(
-          "the job on %s with the defence \"%s\" has failed: %s"
-              .formatted(corpus.name(), defence.name(), result.reason()));
+          "the job on %s with the defence \"%s\" has failed: %s. Sites send no update with a value that is not finite, or beyond %s"
+              .formatted(corpus.name(), defence.name(), result.reason(), job.update().maxAbs()));
     }
     try (TrainingEngine engine = new TrainingEngine()) {
       Recording recording =
