@@ -1,6 +1,6 @@
-# Tell spam from ham across mailing lists. No list shows its mails to anybody.
-# The pretrained encoder is frozen, and a linear head is trained on its output for each mail.
-# `tributary demo spam` runs this job. To use it on your own texts, see docs/spam.md.
+# Tell spam from ham across mailing lists, none of which shows its mails to anybody: a pretrained
+# encoder stays as it came, and a linear head is trained on what it makes of each mail.
+# What `tributary demo spam` runs; to use it on texts of your own: docs/spam.md.
 name: spam
 seed: 42
 rounds: 20
