@@ -109,7 +109,8 @@ final class AttackCommand extends Verb {
       names = "--only",
       split = ",",
       paramLabel = "WHAT",
-      description = "Run only these attacks: record, labels, words, membership, poisoning. Default: all.")
+      description =
+          "Run only these attacks: record, labels, words, membership, poisoning. Default: all.")
   private List<String> only;
 
   @Option(
@@ -118,21 +119,28 @@ final class AttackCommand extends Verb {
       description = "An attack or a defence of your own, in Java or Python; may be repeated.")
   private List<Path> with = List.of();
 
-  @Option(names = "--python", description = "The interpreter for the scripts of --with. Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--python",
+      description = "The interpreter for the scripts of --with. Default: ${DEFAULT-VALUE}.")
   private String python = "python3";
 
   @Option(
       names = "--lira",
       description =
-          "Add a membership attack with " + SHADOWS + " shadow models for each site. It takes much longer.")
+          "Add a membership attack with "
+              + SHADOWS
+              + " shadow models for each site. It takes much longer.")
   private boolean lira;
 
   @Option(
       names = "--trials",
-      description = "How many simulations of nine sites are averaged for each score. Default: ${DEFAULT-VALUE}.")
+      description =
+          "How many simulations of nine sites are averaged for each score. Default: ${DEFAULT-VALUE}.")
   private int trials = 4;
 
-  @Option(names = "--sites", description = "Poisoning: the number of sites. Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--sites",
+      description = "Poisoning: the number of sites. Default: ${DEFAULT-VALUE}.")
   private int sites = 10;
 
   @Option(
@@ -165,7 +173,8 @@ final class AttackCommand extends Verb {
 
   @Option(
       names = "--rounds",
-      description = "Poisoning: the number of rounds. Default: 6, but a job of texts keeps its own.")
+      description =
+          "Poisoning: the number of rounds. Default: 6, but a job of texts keeps its own.")
   private Integer rounds;
 
   @Option(
@@ -271,9 +280,11 @@ final class AttackCommand extends Verb {
         Stream.concat(
                 Stream.of(Attack.Question.values()).map(Object::toString), Stream.of(POISONING))
             .toList();
-    Usage.require(on == null || DATA.containsAll(on), "--on is " + on + " but may only name " + DATA);
     Usage.require(
-        only == null || parts.containsAll(only), "--only is " + only + " but may only name " + parts);
+        on == null || DATA.containsAll(on), "--on is " + on + " but may only name " + DATA);
+    Usage.require(
+        only == null || parts.containsAll(only),
+        "--only is " + only + " but may only name " + parts);
     Usage.require(
         AggregationRules.names().containsAll(rules),
         "--rules is " + rules + " but may only name " + AggregationRules.names());

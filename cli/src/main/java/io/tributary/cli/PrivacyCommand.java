@@ -161,10 +161,13 @@ final class PrivacyCommand extends Noun {
     @Option(
         names = "--job",
         required = true,
-        description = "A job with privacy.protect: record. Its rounds, steps and batch size are used.")
+        description =
+            "A job with privacy.protect: record. Its rounds, steps and batch size are used.")
     private Path job;
 
-    @Option(names = "--noise", description = "The noise multiplier. Default: the one that the job's epsilon needs.")
+    @Option(
+        names = "--noise",
+        description = "The noise multiplier. Default: the one that the job's epsilon needs.")
     private Double noise;
 
     @Option(

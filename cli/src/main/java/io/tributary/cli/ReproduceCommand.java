@@ -53,13 +53,16 @@ final class ReproduceCommand extends Verb {
   @Option(names = "--only", paramLabel = "ROW", split = ",", description = "Run only these rows.")
   private List<String> only = new ArrayList<>();
 
-  @Option(names = "--seeds", description = "The number of seeds for each row. Default: the recipe's.")
+  @Option(
+      names = "--seeds",
+      description = "The number of seeds for each row. Default: the recipe's.")
   private Integer seeds;
 
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description = "Change a key of the job in all rows, such as rounds=2. The table is then marked as changed.")
+      description =
+          "Change a key of the job in all rows, such as rounds=2. The table is then marked as changed.")
   private Map<String, String> set = new LinkedHashMap<>();
 
   @Mixin private Study.Options options;

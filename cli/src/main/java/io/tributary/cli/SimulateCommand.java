@@ -125,12 +125,15 @@ final class SimulateCommand extends Verb {
           "A table or pictures that no site has. The finished model is evaluated on them. With evaluate.on: test in the job, so are the models of the rounds.")
   private Path test;
 
-  @Option(names = "--network", description = "For model.external: the file of its DL4J or SameDiff network.")
+  @Option(
+      names = "--network",
+      description = "For model.external: the file of its DL4J or SameDiff network.")
   private Path network;
 
   @Option(
       names = "--kind",
-      description = "The kind of the --network file: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The kind of the --network file: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
   private NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
 
   @Option(

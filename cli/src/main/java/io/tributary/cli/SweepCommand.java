@@ -60,7 +60,8 @@ final class SweepCommand extends Verb {
 
   @Option(
       names = "--seeds",
-      description = "The number of seeds for each setting, from --seed upwards. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The number of seeds for each setting, from --seed upwards. Default: ${DEFAULT-VALUE}.")
   private int seeds = 3;
 
   @Option(names = "--seed", description = "The first seed. Default: the job's.")

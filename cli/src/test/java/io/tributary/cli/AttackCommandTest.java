@@ -133,7 +133,8 @@ class AttackCommandTest {
     Files.writeString(file, start + "os.remove(sys.argv[1])");
     assertThat(run(1, attack)).contains("mine.py has removed the update's file");
     Files.writeString(file, start + "open(sys.argv[1], 'r+b').write(bytes([255] * 4))");
-    assertThat(run(1, attack)).contains("defence \"mine\" has failed", "not finite, or beyond 64.0");
+    assertThat(run(1, attack))
+        .contains("defence \"mine\" has failed", "not finite, or beyond 64.0");
   }
 
   @Test
