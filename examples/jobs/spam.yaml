@@ -23,7 +23,7 @@ local:
   batch-size: 16
   steps: 40                       # the same at every site, however few its mails
 server:
-  optimizer: momentum             # sites with one label only pull apart: a memory of rounds evens it out
+  optimizer: momentum             # sites with only one label pull in opposite directions; momentum evens that out
   learning-rate: 1
   momentum: 0.7
 round:
