@@ -1,5 +1,5 @@
 # Classify texts with a pretrained encoder: the encoder is frozen, and low-rank adapters and the head are trained.
-# Sites keep their texts as data/LABEL/*.txt and the encoder's tokenizer.json: docs/data.md, docs/pretrained.md.
+# Sites keep their texts as data/LABEL/*.txt and the encoder's tokenizer.json: docs/texts.md, docs/pretrained.md.
 name: classify
 rounds: 4
 model:

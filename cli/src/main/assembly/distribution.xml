@@ -48,15 +48,12 @@
       <fileMode>0755</fileMode>
     </fileSet>
     <fileSet>
-      <directory>../examples/jobs</directory>
-      <outputDirectory>jobs</outputDirectory>
-    </fileSet>
-    <fileSet>
       <directory>../examples</directory>
       <outputDirectory>examples</outputDirectory>
       <includes>
         <include>attacks/*</include>
         <include>iris/*</include>
+        <include>jobs/*</include>
         <include>slurm/*</include>
         <include>hearts/*</include>
         <include>reproduce/*/*</include>

@@ -372,7 +372,7 @@ final class AttackCommand extends Verb {
             corpora.add(
                 Corpora.digits(
                     Kinds.with(
-                        JobSpec.read(Distribution.path().resolve("jobs/digits.yaml")),
+                        JobSpec.read(Distribution.path().resolve("examples/jobs/digits.yaml")),
                         "model",
                         new ModelSpec("logistic-regression", null, null, null, null, null, null)),
                     tables.read(

@@ -77,7 +77,7 @@ import picocli.CommandLine.ScopeType;
           + " same share of the cohort as in the job. With --dropout the quorum is at most half of the"
           + " updates that are expected. A quorum that the dropout would probably miss is refused.",
       "",
-      "Examples, in a checkout; in the distribution the file is jobs/shakespeare.yaml:",
+      "Examples:",
       "  tributary simulate --job examples/jobs/shakespeare.yaml --sites 20",
       "  tributary simulate --job examples/jobs/shakespeare.yaml --sites 100 \\",
       "      --cohort 100 --partition dirichlet:0.3 --dropout 0.1 --seed 7 \\",

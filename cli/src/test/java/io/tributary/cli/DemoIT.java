@@ -32,11 +32,11 @@ class DemoIT {
     command.addAll(List.of(options));
     ProcessBuilder builder = new ProcessBuilder(command);
     if (small) {
-      String job = Files.readString(DISTRIBUTION.resolve("jobs/shakespeare.yaml"));
+      String job = Files.readString(DISTRIBUTION.resolve("examples/jobs/shakespeare.yaml"));
       assertThat(job).contains("epochs: 1");
       Path other = directory.resolve("distribution");
       Files.writeString(
-          Files.createDirectories(other.resolve("jobs")).resolve("shakespeare.yaml"),
+          Files.createDirectories(other.resolve("examples/jobs")).resolve("shakespeare.yaml"),
           job.replace("epochs: 1", "steps: 40"));
       Files.createSymbolicLink(
           Files.createDirectory(other.resolve("bin")).resolve("tributary"), LAUNCHER);

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 abstract class SimulatedBenchmark extends Verb {
   @Option(
       names = "--job",
-      description = "The job's YAML file. Default: the distribution's jobs/shakespeare.yaml.")
+      description = "The job's YAML file. Default: examples/jobs/shakespeare.yaml.")
   private Path job;
 
   @Option(names = "--sites", description = "All of them train. Default: ${DEFAULT-VALUE}.")
@@ -63,7 +63,7 @@ abstract class SimulatedBenchmark extends Verb {
 
   /** One of them, as the user wants it. */
   final SimulationOptions options(double dropout, Long seed, Path directory) throws IOException {
-    Path file = job != null ? job : Distribution.path().resolve("jobs").resolve("shakespeare.yaml");
+    Path file = job != null ? job : Distribution.path().resolve("examples/jobs/shakespeare.yaml");
     return new SimulationRequest(
             file, data, sites, partition, dropout, seed, rounds, sites, null, workers, 1)
         .resolve(directory);

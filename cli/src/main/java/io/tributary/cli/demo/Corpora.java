@@ -125,7 +125,7 @@ public final class Corpora {
     Path imported = scratch.resolve("minilm");
     String unusedDigest =
         PretrainedImport.read(SpamSources.model(null), ImportOptions.DEFAULTS).write(imported);
-    JobSpec job = JobSpec.read(distribution.resolve("jobs/spam.yaml"));
+    JobSpec job = JobSpec.read(distribution.resolve("examples/jobs/spam.yaml"));
     List<Mail> encoded = mails.subList(0, Math.min(mails.size(), ENCODED_MAILS));
     Path file = Files.write(scratch.resolve("mails.jsonl"), SpamSites.lines(encoded));
     DataSource source =

@@ -84,7 +84,7 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
   }
 
   private JobSpec job() {
-    JobSpec job = JobSpec.read(distribution.resolve("jobs").resolve("shakespeare.yaml"));
+    JobSpec job = JobSpec.read(distribution.resolve("examples/jobs/shakespeare.yaml"));
     // One site is killed and one more may fail: the rest make the quorum.
     int quorum = Math.max(1, options.sites - 2);
     return job.with(options.seed, options.rounds, job.round().withCohort(options.sites, quorum));

@@ -89,7 +89,7 @@ public final class SpamDemo extends Demo<SpamResult> {
     Path tokenizer = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     Files.copy(imported.resolve(PretrainedModel.TOKENIZER_FILE), tokenizer);
     JobSpec job =
-        options.job(distribution.resolve("jobs").resolve("spam.yaml"), mails.size(), digest);
+        options.job(distribution.resolve("examples/jobs/spam.yaml"), mails.size(), digest);
     FederationHome home =
         FederationHome.createWith(
             directory,
@@ -129,7 +129,7 @@ public final class SpamDemo extends Demo<SpamResult> {
                   .withLocal(job.local())
                   .withUpdate(job.update())
                   .withServer(job.server());
-          JobSpec noisy = JobSpec.read(distribution.resolve("jobs/spam-private.yaml"));
+          JobSpec noisy = JobSpec.read(distribution.resolve("examples/jobs/spam-private.yaml"));
           return PriceOfPrivacy.measure(
               this,
               epsilon,

@@ -107,7 +107,7 @@ public final class SpamOptions extends DemoOptions {
   }
 
   /**
-   * The job of {@code jobs/spam.yaml} as the user wants it.
+   * The job of {@code examples/jobs/spam.yaml} as the user wants it.
    *
    * @param there how many sites there are
    * @param weights digest of the model that it starts from
