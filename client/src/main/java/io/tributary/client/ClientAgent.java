@@ -226,11 +226,6 @@ public final class ClientAgent implements AutoCloseable {
     return core.ending();
   }
 
-  /** Has SIGTERM and Ctrl-C {@link #close} the agent before the process ends. */
-  public void closeAtShutdown() {
-    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "site-agent-shutdown"));
-  }
-
   /**
    * Stops, in order and within a bound: gives the work at hand up, takes leave of the coordinator,
    * ends all threads, leaves the home. An update that waits to be sent stays in the outbox.

@@ -60,7 +60,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A cut connection never disturbs a task that runs. A {@link CrashPoint} that throws kills the
  * core on the spot: nothing is tidied up, the throwable goes on to whoever ran the action, and
- * every later event is dropped ({@link #isDead}).
+ * every later event is dropped.
  */
 public final class ClientCore {
   private static final Logger LOG = LoggerFactory.getLogger(ClientCore.class);
@@ -201,11 +201,6 @@ public final class ClientCore {
   /** Reads something on the agent's thread. */
   <T> CompletableFuture<T> look(BiFunction<ClientTasks, ClientStorage, T> at) {
     return CompletableFuture.supplyAsync(() -> at.apply(tasks, storage), this::execute);
-  }
-
-  /** Whether a crash point has killed the core. */
-  public boolean isDead() {
-    return dead;
   }
 
   /** Says that it has ended although its thread does not answer. */

@@ -43,18 +43,6 @@ public record ClientPorts(
     StatementVerifier verifier,
     CrashPoint crash,
     Optional<Masks> masks) {
-  /** Without masks. */
-  public ClientPorts(
-      Executor agentThread,
-      Timer timer,
-      Connector connector,
-      TaskExecutor taskExecutor,
-      Clock clock,
-      StatementVerifier verifier,
-      CrashPoint crash) {
-    this(agentThread, timer, connector, taskExecutor, clock, verifier, crash, Optional.empty());
-  }
-
   /**
    * What masked jobs need.
    *

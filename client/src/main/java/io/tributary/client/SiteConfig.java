@@ -90,11 +90,6 @@ public record SiteConfig(
       var unusedChecked = new Route(host, port, null).through(proxy, Map.of());
     }
 
-    /** Through the proxy of the environment, if it names one. */
-    public Coordinator(String host, Integer port) {
-      this(host, port, null);
-    }
-
     /** The way there from this process. */
     public Route route() {
       return new Route(host, port, null).through(proxy, System.getenv());
@@ -116,11 +111,6 @@ public record SiteConfig(
    *     default false
    */
   public record Tls(String certificate, String key, String ca, Boolean requirePostQuantum) {
-    /** With any key exchange of TLS 1.3. */
-    public Tls(String certificate, String key, String ca) {
-      this(certificate, key, ca, null);
-    }
-
     /** Reads and checks the files. */
     public TlsMaterial load(Clock clock) {
       return TlsMaterial.load(
@@ -129,10 +119,7 @@ public record SiteConfig(
 
     /** The files of a directory that {@code tributary certs issue} made. */
     public static Tls in(Path directory) {
-      return new Tls(
-          directory.resolve(CertificateFiles.SITE).toString(),
-          directory.resolve(CertificateFiles.SITE_KEY).toString(),
-          directory.resolve(CertificateFiles.ROOT).toString());
+      return new Tls(directory.resolve(CertificateFiles.SITE).toString(), directory.resolve(CertificateFiles.SITE_KEY).toString(), directory.resolve(CertificateFiles.ROOT).toString(), null);
     }
 
     /** Checks that all are named. */

@@ -31,16 +31,4 @@ public record SiteSetup(
     policy = budget == null ? policy : policy.underBudget();
   }
 
-  /** Without a budget. */
-  public SiteSetup(
-      SiteName site,
-      SitePolicy policy,
-      SiteTraining training,
-      ReconnectBounds reconnect,
-      WireLimits limits,
-      SessionBounds sessionBounds,
-      boolean untilDone,
-      long jitterSeed) {
-    this(site, policy, training, reconnect, limits, sessionBounds, untilDone, jitterSeed, null);
-  }
 }

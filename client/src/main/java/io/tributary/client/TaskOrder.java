@@ -21,10 +21,6 @@ record TaskOrder(
     UpdateTerms terms,
     SiteMasks.Masking masking,
     String context) {
-  TaskOrder(TaskId id, Digest jobDigest, Manifest model, UpdateTerms terms) {
-    this(id, jobDigest, model, terms, null, null);
-  }
-
   TaskOrder masked(SiteMasks.Masking with, String within) {
     return new TaskOrder(id, jobDigest, model, terms, with, within);
   }

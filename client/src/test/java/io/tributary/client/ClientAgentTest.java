@@ -169,7 +169,7 @@ final class ClientAgentTest {
     SiteConfig mixed =
         new SiteConfig(
             site.coordinator(),
-            new SiteConfig.Tls(own.certificate(), own.key(), site.tls().ca()),
+            new SiteConfig.Tls(own.certificate(), own.key(), site.tls().ca(), null),
             site.home(),
             site.data(),
             null,

@@ -82,11 +82,7 @@ final class ClientTrainingTest {
   }
 
   private static TaskOrder order(JobSpec job) {
-    return new TaskOrder(
-        FakeCoordinator.train(1, 1),
-        Digest.sha256(job.toJson()),
-        Manifest.of(ByteBuffer.wrap(model()), model().length),
-        new UpdateTerms(job, PLAN, TestJobs.LIMITS));
+    return new TaskOrder(FakeCoordinator.train(1, 1), Digest.sha256(job.toJson()), Manifest.of(ByteBuffer.wrap(model()), model().length), new UpdateTerms(job, PLAN, TestJobs.LIMITS), null, null);
   }
 
   private ModelDownload received(TaskOrder order) throws IOException {

@@ -144,20 +144,9 @@ final class SiteWorld {
 
     void open() {
       SiteSetup setup =
-          new SiteSetup(
-              SITE,
-              SitePolicy.DEFAULT,
-              SiteTraining.AS_THE_JOB_SAYS,
-              new ReconnectBounds(10L, 100L),
-              limits,
-              new SessionBounds(2_000, 64),
-              untilDone,
-              1);
+          new SiteSetup(SITE, SitePolicy.DEFAULT, SiteTraining.AS_THE_JOB_SAYS, new ReconnectBounds(10L, 100L), limits, new SessionBounds(2_000, 64), untilDone, 1, null);
       ClientPorts ports =
-          new ClientPorts(
-              agent::add,
-              this::schedule,
-              listener -> {
+          new ClientPorts(agent::add, this::schedule, listener -> {
                 CompletableFuture<WireConnection> dialed = new CompletableFuture<>();
                 network.add(
                     () -> {
@@ -168,11 +157,7 @@ final class SiteWorld {
                       }
                     });
                 return dialed;
-              },
-              new Bench(),
-              clock,
-              verifier(),
-              this::reached);
+              }, new Bench(), clock, verifier(), this::reached, Optional.empty());
       core = ClientCore.open(setup, trainer, home, ports);
       core.start();
     }

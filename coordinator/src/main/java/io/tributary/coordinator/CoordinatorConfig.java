@@ -37,12 +37,6 @@ public record CoordinatorConfig(
     Spool spool,
     EventCommand onEvent,
     String syslog) {
-  /** Without a command for events, and without syslog. */
-  public CoordinatorConfig(
-      Listen listen, String home, TlsFiles tls, Admin admin, Limits limits, Spool spool) {
-    this(listen, home, tls, admin, limits, spool, null, null);
-  }
-
   /** Where this coordinator writes down who did what. */
   public Audit audit(Clock clock) {
     return new Audit(Path.of(home), onEvent, syslog, clock);
@@ -96,20 +90,9 @@ public record CoordinatorConfig(
       String receiptsCertificate,
       String receiptsKey,
       Boolean requirePostQuantum) {
-    /** With any key exchange of TLS 1.3. */
-    public TlsFiles(
-        String directory,
-        String certificate,
-        String key,
-        String ca,
-        String receiptsCertificate,
-        String receiptsKey) {
-      this(directory, certificate, key, ca, receiptsCertificate, receiptsKey, null);
-    }
-
     /** The files of a directory that {@code tributary certs init} made. */
     public static TlsFiles in(String directory) {
-      return new TlsFiles(directory, null, null, null, null, null);
+      return new TlsFiles(directory, null, null, null, null, null, null);
     }
 
     /** Checks that exactly one form is stated, and whole. */
@@ -296,13 +279,7 @@ public record CoordinatorConfig(
    * @param home state directory
    */
   public static CoordinatorConfig local(Path certificates, Path home) {
-    return new CoordinatorConfig(
-        new Listen("127.0.0.1", 0),
-        home.toString(),
-        TlsFiles.in(certificates.toString()),
-        new Admin(0),
-        null,
-        null);
+    return new CoordinatorConfig(new Listen("127.0.0.1", 0), home.toString(), TlsFiles.in(certificates.toString()), new Admin(0), null, null, null, null);
   }
 
   /** The same, keeping the updates of published rounds. */

@@ -79,32 +79,6 @@ public final class CoordinatorCore {
       Optional<SiteVerifier> siteVerifier,
       Optional<RemoteSum> remote,
       Optional<TestData> test) {
-    /** Without test data. */
-    public Ports(
-        Executor owner,
-        Timer timer,
-        Executor disk,
-        Clock clock,
-        ReceiptSigner signer,
-        CrashPoint crash,
-        RandomGenerator random,
-        Optional<SiteVerifier> siteVerifier,
-        Optional<RemoteSum> remote) {
-      this(
-          owner, timer, disk, clock, signer, crash, random, siteVerifier, remote, Optional.empty());
-    }
-
-    /** Masks are left out. */
-    public Ports(
-        Executor owner,
-        Timer timer,
-        Executor disk,
-        Clock clock,
-        ReceiptSigner signer,
-        CrashPoint crash,
-        RandomGenerator random) {
-      this(owner, timer, disk, clock, signer, crash, random, Optional.empty(), Optional.empty());
-    }
   }
 
   /**

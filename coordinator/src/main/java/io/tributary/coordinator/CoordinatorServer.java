@@ -121,16 +121,7 @@ public final class CoordinatorServer implements AutoCloseable {
               limits,
               config.limits().pace(),
               options(config, start),
-              new CoordinatorCore.Ports(
-                  owner,
-                  owner,
-                  disk,
-                  clock,
-                  signer,
-                  start.crash(),
-                  new SecureRandom(),
-                  Optional.of(new SiteCertificates(own.root())),
-                  Optional.empty()));
+              new CoordinatorCore.Ports(owner, owner, disk, clock, signer, start.crash(), new SecureRandom(), Optional.of(new SiteCertificates(own.root())), Optional.empty(), Optional.empty()));
       owner.onFailure(core::fail);
       examine(core);
       ledger.beginWriting(); // from here on the home is changed
@@ -268,11 +259,6 @@ public final class CoordinatorServer implements AutoCloseable {
   /** Returns the port that sites connect to. */
   public int port() {
     return wire.port();
-  }
-
-  /** Returns the loopback port of the admin API. */
-  public int adminPort() {
-    return admin.port();
   }
 
   /** Returns the home. */

@@ -1,5 +1,6 @@
 package io.tributary.coordinator;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,14 +79,7 @@ class CoordinatorCoreTest {
             WireLimits.DEFAULT,
             Pace.DEFAULT,
             options,
-            new CoordinatorCore.Ports(
-                queue::add,
-                timer,
-                queue::add,
-                CLOCK,
-                new PaperNotary(),
-                moments::add,
-                new Random(7)));
+            new CoordinatorCore.Ports(queue::add, timer, queue::add, CLOCK, new PaperNotary(), moments::add, new Random(7), Optional.empty(), Optional.empty(), Optional.empty()));
     made.start();
     core = made;
     drain();

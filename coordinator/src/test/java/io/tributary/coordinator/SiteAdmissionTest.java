@@ -1,5 +1,6 @@
 package io.tributary.coordinator;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -62,14 +63,7 @@ class SiteAdmissionTest {
             WireLimits.DEFAULT,
             Pace.DEFAULT,
             CoordinatorCore.Options.DEFAULT,
-            new CoordinatorCore.Ports(
-                queue::add,
-                timer,
-                queue::add,
-                Clock.systemUTC(),
-                signer(),
-                moment -> {},
-                new Random(7)));
+            new CoordinatorCore.Ports(queue::add, timer, queue::add, Clock.systemUTC(), signer(), moment -> {}, new Random(7), Optional.empty(), Optional.empty(), Optional.empty()));
     core.start();
     drain();
   }

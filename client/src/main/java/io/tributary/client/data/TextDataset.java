@@ -76,11 +76,6 @@ public final class TextDataset {
     return new Records(Arrays.copyOf(names, names.length + emptyTexts), false);
   }
 
-  /** Where the texts were read. */
-  public Path source() {
-    return source;
-  }
-
   /**
    * All texts, joined by newlines; UTF-8. Not a copy, as they may be large: never to be changed.
    */

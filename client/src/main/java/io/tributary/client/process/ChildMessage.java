@@ -69,10 +69,6 @@ record ChildMessage(
    * @param noisy whether it adds the noise of a simulated site; else absent
    */
   record Planned(Long examples, Long steps, Long heldOut, Boolean noisy) {
-    Planned(Long examples, Long steps, Long heldOut) {
-      this(examples, steps, heldOut, null);
-    }
-
     Planned {
       require("planned.examples", examples, 1);
       require("planned.steps", steps, 1);

@@ -91,7 +91,7 @@ class NetworkTrainerTest {
   @Test
   void refusesWhatItsDataCannotServe() {
     LocalTraining local = IrisJobs.job().local();
-    JobSpec two = IrisJobs.job(DataRules.ofClasses(List.of("setosa", "versicolor")), local);
+    JobSpec two = IrisJobs.job(new DataRules(null, null, List.of("setosa", "versicolor")), local);
     assertThatThrownBy(() -> trainer().plan(two))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("1 labels of this site")

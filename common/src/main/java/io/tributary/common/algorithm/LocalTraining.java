@@ -41,34 +41,6 @@ public record LocalTraining(
   /** Most optimizer steps of one round. */
   public static final int MAX_STEPS = 100_000_000;
 
-  /** Every class weighs the same. */
-  public LocalTraining(
-      Optimizer optimizer,
-      Double learningRate,
-      Double finalLearningRate,
-      Schedule learningRateSchedule,
-      Double weightDecay,
-      Double gradientClippingNorm,
-      Integer batchSize,
-      Integer epochs,
-      Integer steps,
-      Double proximalMu,
-      SiteSteps siteSteps) {
-    this(
-        optimizer,
-        learningRate,
-        finalLearningRate,
-        learningRateSchedule,
-        weightDecay,
-        gradientClippingNorm,
-        batchSize,
-        epochs,
-        steps,
-        proximalMu,
-        siteSteps,
-        null);
-  }
-
   /** Without a proximal term, the same number of steps at every site. */
   public LocalTraining(
       Optimizer optimizer,
@@ -89,9 +61,7 @@ public record LocalTraining(
         gradientClippingNorm,
         batchSize,
         epochs,
-        steps,
-        null,
-        null);
+        steps, null, null, null);
   }
 
   /** AdamW with the defaults, for so many steps at every site. */

@@ -39,28 +39,6 @@ public record DataRules(
     ImageSize image,
     List<Statistics.Column> columns,
     Boolean stratified) {
-  /** Rows are held out by chance. */
-  public DataRules(
-      Double heldOutShare,
-      Double maskedShare,
-      List<String> classes,
-      List<Feature> features,
-      Label label,
-      ImageSize image,
-      List<Statistics.Column> columns) {
-    this(heldOutShare, maskedShare, classes, features, label, image, columns, null);
-  }
-
-  /** Of texts or a table. */
-  public DataRules(
-      Double heldOutShare,
-      Double maskedShare,
-      List<String> classes,
-      List<Feature> features,
-      Label label) {
-    this(heldOutShare, maskedShare, classes, features, label, null, null);
-  }
-
   /** A tenth is held out. */
   public static final DataRules DEFAULT = new DataRules(null, null, null);
 
@@ -143,17 +121,12 @@ public record DataRules(
 
   /** Rules for texts. */
   public DataRules(Double heldOutShare, Double maskedShare, List<String> classes) {
-    this(heldOutShare, maskedShare, classes, null, null);
+    this(heldOutShare, maskedShare, classes, null, null, null, null, null);
   }
 
   /** The classes of a table or of texts; null if the model answers with none. */
   public List<String> classNames() {
     return features == null || label == null ? classes : label.classes();
-  }
-
-  /** For classification into these. */
-  public static DataRules ofClasses(List<String> classes) {
-    return new DataRules(null, null, classes);
   }
 
   private static void requireClassNames(List<String> classes) {

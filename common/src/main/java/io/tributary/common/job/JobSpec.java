@@ -106,38 +106,6 @@ public record JobSpec(
     }
   }
 
-  /** All rounds are played, and the last one counts. */
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Objective objective,
-      ModelSpec model,
-      DataRules data,
-      LocalTraining local,
-      RoundRules round,
-      UpdateRules update,
-      AggregationRules aggregation,
-      ServerRules server) {
-    this(
-        name,
-        seed,
-        rounds,
-        objective,
-        model,
-        data,
-        local,
-        round,
-        update,
-        aggregation,
-        server,
-        null,
-        null,
-        null,
-        null,
-        null);
-  }
-
   /** Plain federated averaging. */
   public JobSpec(
       String name,
@@ -149,7 +117,7 @@ public record JobSpec(
       LocalTraining local,
       RoundRules round,
       UpdateRules update) {
-    this(name, seed, rounds, objective, model, data, local, round, update, null, null);
+    this(name, seed, rounds, objective, model, data, local, round, update, null, null, null, null, null, null, null);
   }
 
   /** Fills defaults and checks every value and the values together. */

@@ -22,16 +22,6 @@ public record TableConfig(
     ImageSize image,
     FirstWeights initializer)
     implements ModelConfig {
-  /** With the usual first weights. */
-  public TableConfig(List<Feature> features, Label label, List<Layer> network, ImageSize image) {
-    this(features, label, network, image, null);
-  }
-
-  /** A model of a table. */
-  public TableConfig(List<Feature> features, Label label, List<Layer> network) {
-    this(features, label, network, null);
-  }
-
   /** The models of tables that have a name. */
   public static final List<String> PRESETS =
       List.of("logistic-regression", "linear-regression", "mlp", "cnn");

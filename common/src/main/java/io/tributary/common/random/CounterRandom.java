@@ -116,11 +116,6 @@ public final class CounterRandom implements RandomGenerator {
     return radius * StrictMath.cos(angle);
   }
 
-  /** Shuffles in place (Fisher and Yates): every order is equally likely. */
-  public void shuffle(int[] values) {
-    shuffle(this, values);
-  }
-
   private static void shuffle(RandomGenerator random, int[] values) {
     for (int i = values.length - 1; i > 0; i--) {
       int j = random.nextInt(i + 1);

@@ -38,11 +38,6 @@ public record SiteName(String value) implements Comparable<SiteName> {
     }
   }
 
-  /** Returns the identity as it stands in a certificate, {@code tributary://site/NAME}. */
-  public URI uri() {
-    return URI.create(URI_PREFIX + value);
-  }
-
   /** Returns the site that a certificate's URI names, or nothing if it names no valid site. */
   static Optional<SiteName> fromUri(String uri) {
     if (!uri.startsWith(URI_PREFIX)) {

@@ -14,8 +14,4 @@ import java.nio.file.Path;
  */
 public record ModelReference(
     int round, String digest, Path weights, Manifest manifest, Path offered) {
-  /** Sites are offered the weights alone. */
-  public ModelReference(int round, String digest, Path weights, Manifest manifest) {
-    this(round, digest, weights, manifest, weights);
-  }
 }

@@ -118,17 +118,6 @@ public record RoundRecord(
       List<SiteLoss> sites,
       Scores scores,
       Statistics statistics) {
-    /** Of a model. */
-    public HeldOut(
-        Double loss,
-        double lossTotal,
-        long exampleCount,
-        String reason,
-        List<SiteLoss> sites,
-        Scores scores) {
-      this(loss, lossTotal, exampleCount, reason, sites, scores, null);
-    }
-
     /** Who has answered for statistics, who has not, and what they have together. */
     public String statisticsText() {
       return sites.stream()
@@ -146,7 +135,7 @@ public record RoundRecord(
     /** A loss alone. */
     public HeldOut(
         Double loss, double lossTotal, long exampleCount, String reason, List<SiteLoss> sites) {
-      this(loss, lossTotal, exampleCount, reason, sites, null);
+      this(loss, lossTotal, exampleCount, reason, sites, null, null);
     }
 
     /** Why there is no loss; null if there is one. */

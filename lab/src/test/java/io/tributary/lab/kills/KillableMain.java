@@ -68,7 +68,7 @@ public final class KillableMain {
                     30_000,
                     SessionBounds.DEFAULT,
                     crash));
-        agent.closeAtShutdown();
+        Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
         AgentEnding ending = agent.run();
         System.out.println(ending.message());
         System.exit(ending.kind().exitCode());

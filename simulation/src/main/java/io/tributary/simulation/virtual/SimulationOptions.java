@@ -46,79 +46,16 @@ public record SimulationOptions(
     Path initialWeights,
     ScaledRows test,
     boolean keepSpools) {
-  /** Masks are left out. */
-  public SimulationOptions(
-      JobSpec job,
-      SimulatedData data,
-      String dataName,
-      int sites,
-      Partition partition,
-      double dropout,
-      int workers,
-      int threadsPerWorker,
-      Path out,
-      Liars liars) {
-    this(
-        job,
-        data,
-        dataName,
-        sites,
-        partition,
-        dropout,
-        workers,
-        threadsPerWorker,
-        out,
-        liars,
-        false,
-        null,
-        null,
-        false);
-  }
-
   /**
    * Sites that have their data, on one worker; the name tells one simulation's data from another's.
    */
   public static SimulationOptions of(
       JobSpec job, SortedMap<SiteName, SimulatedData.Site> sites, String dataName, Path out) {
-    return new SimulationOptions(
-        job,
-        new SimulatedData.Given(sites),
-        dataName,
-        sites.size(),
-        new Partition.ByFile(),
-        0,
-        1,
-        1,
-        out,
-        Liars.NONE);
+    return new SimulationOptions(job, new SimulatedData.Given(sites), dataName, sites.size(), new Partition.ByFile(), 0, 1, 1, out, Liars.NONE, false, null, null, false);
   }
 
   /** Most workers. */
   public static final int MAX_WORKERS = 256;
-
-  /** Every site is honest. */
-  public SimulationOptions(
-      JobSpec job,
-      List<SourceText> texts,
-      String dataName,
-      int sites,
-      Partition partition,
-      double dropout,
-      int workers,
-      int threadsPerWorker,
-      Path out) {
-    this(
-        job,
-        new SimulatedData.Texts(texts),
-        dataName,
-        sites,
-        partition,
-        dropout,
-        workers,
-        threadsPerWorker,
-        out,
-        Liars.NONE);
-  }
 
   /** Checks the bounds. */
   public SimulationOptions {
