@@ -3,6 +3,7 @@ package io.tributary.certs;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.tls.TlsContexts;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ public record HostNames(List<String> values) {
   public HostNames {
     Set<String> distinct = new LinkedHashSet<>();
     for (String value : values) {
-      String name = withoutBrackets(value.strip());
+      String name = TlsContexts.withoutBrackets(value.strip());
       if (!isAddress(name) && !isDnsName(name)) {
         throw new UserErrorException(
             Kind.USAGE,
@@ -92,7 +93,7 @@ public record HostNames(List<String> values) {
 
   /** Whether a site that dials this host accepts a certificate with these names. */
   public boolean cover(String host) {
-    String name = withoutBrackets(host);
+    String name = TlsContexts.withoutBrackets(host);
     return isAddress(name)
         ? List.of(subjectAlternativeNames().getNames())
             .contains(new GeneralName(GeneralName.iPAddress, name))
@@ -120,9 +121,5 @@ public record HostNames(List<String> values) {
   private static boolean isDnsName(String name) {
     // 10.0.0.300 is a mistyped address, not a name.
     return DNS.matcher(name).matches() && !ONLY_DIGITS_AND_DOTS.matcher(name).matches();
-  }
-
-  private static String withoutBrackets(String name) {
-    return name.startsWith("[") && name.endsWith("]") ? name.substring(1, name.length() - 1) : name;
   }
 }

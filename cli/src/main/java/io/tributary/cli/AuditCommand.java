@@ -2,13 +2,13 @@ package io.tributary.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -94,11 +94,10 @@ final class AuditCommand extends Noun {
 
   /** A class of its own: the help loads every verb, and should not load Jackson. */
   private static final class Lines {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     static String shown(String line) {
       try {
-        JsonNode facts = JSON.readTree(line);
+        JsonNode facts = Json.MAPPER.readTree(line);
         return "%-24s %-18s %-15s "
                 .formatted(
                     facts.path("at").asText(),

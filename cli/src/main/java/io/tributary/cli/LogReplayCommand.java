@@ -4,6 +4,7 @@ import io.tributary.cli.log.LogOrigin;
 import io.tributary.cli.log.SignedLog;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.ledger.JobRow;
@@ -16,7 +17,6 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -109,7 +109,7 @@ final class LogReplayCommand extends Verb {
   }
 
   private static String outcome(LogReplay.Round replay) {
-    return replay.outcome().name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return KebabCase.of(replay.outcome());
   }
 
   private static long count(List<LogReplay.Round> rounds, Outcome outcome) {

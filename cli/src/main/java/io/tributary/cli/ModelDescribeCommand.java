@@ -6,6 +6,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.NewModelDirectory;
+import io.tributary.common.store.Json;
 import io.tributary.training.network.NetworkKind;
 import io.tributary.training.network.NetworkProgram;
 import io.tributary.training.network.NetworkTensor;

@@ -1,6 +1,5 @@
 package io.tributary.cli;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationDisplay;
 import io.tributary.cli.simulate.SimulationRequest;
@@ -22,6 +21,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.coordinator.JobSheet;
@@ -576,7 +576,7 @@ final class SimulateCommand extends Verb {
             ? "The model is deleted now; --out DIR keeps it."
             : "The model is in " + model.path());
     if (study != null) {
-      DurableFiles.write(out.resolve(Study.RESULT), new ObjectMapper().writeValueAsBytes(json));
+      DurableFiles.write(out.resolve(Study.RESULT), Json.MAPPER.writeValueAsBytes(json));
     }
     print(
         output,

@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.common.store.Json;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;

@@ -7,11 +7,14 @@ import io.netty.handler.ssl.SslContext;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.CertifiedVerifier;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.AuditedWire;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Route;
@@ -74,26 +77,19 @@ public final class ClientAgent implements AutoCloseable {
   private ClientAgent(
       SiteConfig config,
       AgentOptions options,
-      SiteIdentity identity,
+      TlsMaterial identity,
       LocalTrainer trainer,
       HomeLock home,
       Optional<ExecutorService> shared) {
     this.route = config.coordinator().route();
-    this.site = identity.name();
+    this.site = identity.site();
     this.audit = config.audit(options.clock());
     this.certificate =
         new SiteCertificate(identity, config.tls(), options.clock(), this::schedule, this::renew);
     this.options = options;
     this.trainer = trainer;
     this.home = home;
-    this.agentThread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, "site-agent");
-              thread.setDaemon(true);
-              return thread;
-            });
+    this.agentThread = new ScheduledThreadPoolExecutor(1, Daemons.named("site-agent"));
     agentThread.setRemoveOnCancelPolicy(true);
     agentThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.wire = new WireClient(options.clock());
@@ -121,7 +117,7 @@ public final class ClientAgent implements AutoCloseable {
                   this::dial,
                   runner,
                   options.clock(),
-                  new CertifiedVerifier(identity.material().root()),
+                  new CertifiedVerifier(identity.root()),
                   options.crash(),
                   Optional.of(
                       ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))),
@@ -161,17 +157,19 @@ public final class ClientAgent implements AutoCloseable {
    */
   static ClientAgent open(
       SiteConfig config, AgentOptions options, Optional<ExecutorService> shared) {
-    SiteIdentity identity = SiteIdentity.load(config, options.clock());
+    TlsMaterial identity = config.tls().load(options.clock());
     int threads = SiteHome.threads(config.homePath(), config.training());
     LocalTrainer trainer =
         options
             .trainers()
-            .open(config.withTraining(new SiteTraining(config.training().steps(), threads)));
+            .open(
+                Kinds.with(
+                    config, "training", new SiteTraining(config.training().steps(), threads)));
     HomeLock home = HomeLock.acquire(config.homePath());
     try {
       SiteHome.keepThreads(home.home(), threads);
       int cores = Runtime.getRuntime().availableProcessors();
-      LOG.info("site={} threads={} cores={}", identity.name(), threads, cores);
+      LOG.info("site={} threads={} cores={}", identity.site(), threads, cores);
       return new ClientAgent(config, options, identity, trainer, home, shared);
     } catch (RuntimeException | Error e) {
       home.close();

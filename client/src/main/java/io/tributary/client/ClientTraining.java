@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * evaluation out.
  *
  * <pre>
- *   model ──► LocalTrainer ──► UpdateTerms.prepare ──► ClientStorage
+ *   model ──► LocalRound (LocalTrainer, UpdateTerms) ──► ClientStorage
  * </pre>
  *
  * <p>If any step throws, no file is left and nothing leaves. An update that is in the outbox is

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.time.Clock;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -81,7 +80,7 @@ final class ModelCache {
           in.read(at, piece, 0, (int) Math.min(piece.length, values - at), sha256);
         }
       }
-      if (HexFormat.of().formatHex(sha256.digest()).equals(digest)) {
+      if (Sha256.hex(sha256).equals(digest)) {
         return Optional.of(file);
       }
     }

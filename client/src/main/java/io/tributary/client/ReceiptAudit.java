@@ -12,6 +12,9 @@ import io.tributary.common.receipts.LogFile;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.receipts.StatementVerifier;
+import io.tributary.common.tls.CertificateRole;
+import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.tls.PeerRefusedException;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -105,7 +108,16 @@ public final class ReceiptAudit {
           ca + " has " + root.size() + " certificates but must have the federation's root alone");
     }
     return new ReceiptAudit(
-        SiteIdentity.nameOf(config), config.homePath(), new CertifiedVerifier(root.get(0)));
+        nameIn(config.tls().certificate()), config.homePath(), new CertifiedVerifier(root.get(0)));
+  }
+
+  private static SiteName nameIn(String file) {
+    X509Certificate certificate = PemFiles.certificates(Path.of(file)).get(0);
+    try {
+      return ((PeerIdentity.Site) PeerIdentity.of(certificate, CertificateRole.SITE)).name();
+    } catch (PeerRefusedException e) {
+      throw UserErrorException.failed(file + ": this certificate " + e.getMessage(), e);
+    }
   }
 
   /** Whose receipts. */

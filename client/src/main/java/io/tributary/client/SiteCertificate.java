@@ -55,17 +55,17 @@ final class SiteCertificate {
   private Instant quietUntil = Instant.EPOCH;
 
   SiteCertificate(
-      SiteIdentity identity,
+      TlsMaterial identity,
       SiteConfig.Tls files,
       Clock clock,
       ClientPorts.Timer timer,
       Function<SslContext, CompletableFuture<CertificateAnswer>> renewal) {
-    this.site = identity.name();
+    this.site = identity.site();
     this.files = files;
     this.clock = clock;
     this.timer = timer;
     this.renewal = renewal;
-    use(identity.material());
+    use(identity);
   }
 
   /** When it expires; on any thread. */

@@ -119,7 +119,11 @@ public record SiteConfig(
 
     /** The files of a directory that {@code tributary certs issue} made. */
     public static Tls in(Path directory) {
-      return new Tls(directory.resolve(CertificateFiles.SITE).toString(), directory.resolve(CertificateFiles.SITE_KEY).toString(), directory.resolve(CertificateFiles.ROOT).toString(), null);
+      return new Tls(
+          directory.resolve(CertificateFiles.SITE).toString(),
+          directory.resolve(CertificateFiles.SITE_KEY).toString(),
+          directory.resolve(CertificateFiles.ROOT).toString(),
+          null);
     }
 
     /** Checks that all are named. */
@@ -223,24 +227,6 @@ public record SiteConfig(
       var unusedChecked = config.policy.trusted();
     }
     return config;
-  }
-
-  /** The same with other choices of its training. */
-  SiteConfig withTraining(SiteTraining other) {
-    return new SiteConfig(
-        coordinator,
-        tls,
-        home,
-        data,
-        policy,
-        reconnect,
-        other,
-        tokenizer,
-        trainers,
-        privacy,
-        admin,
-        onEvent,
-        syslog);
   }
 
   /** Where this site writes down who did what. */

@@ -29,13 +29,13 @@ import java.util.random.RandomGenerator;
  *   models/                     spools of received models, by digest: see {@link ModelCache}
  *   outbox/                     the update that waits for its receipt: see {@link Outbox}
  *   outbox/RUN/                 that of a private run, until its round is over
- *   masks/RUN                    the key of a masked run: see {@link MaskFile}
- * privacy/                    what was given away: see {@link SpendFile}
+ *   masks/RUN                   the key of a masked run: see {@link MaskFile}
+ *   privacy/                    what was given away: see {@link SpendFile}
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@link ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@link SiteLog}
  *   state/RUN/                  what a job keeps from round to round: see {@link LocalState}
  *   finished/RUN/               the model of a completed job: see {@link FinishedModels}
- * trainers/PROGRAM/           parameters on their way to a trainer's process and back
+ *   trainers/PROGRAM/           parameters on their way to a trainer's process and back
  * </pre>
  *
  * @param models where models are received

@@ -30,5 +30,4 @@ public record SiteSetup(
   public SiteSetup {
     policy = budget == null ? policy : policy.underBudget();
   }
-
 }

@@ -54,7 +54,8 @@ final class TaskAdmission {
    */
   TaskOrder admit(TaskId id, byte[] jobJson, Manifest model, long updatesHeld) {
     try {
-      TaskOrder order = new TaskOrder(id, Digest.sha256(jobJson), model, terms(id, jobJson, model), null, null);
+      TaskOrder order =
+          new TaskOrder(id, Digest.sha256(jobJson), model, terms(id, jobJson, model), null, null);
       PrivacyAccount.Terms privacy = order.terms().privacy();
       if (privacy != null
           && account.admit(

@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.wire.TaskId;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -59,11 +60,7 @@ final class TaskRunner implements TaskExecutor {
         0,
         TimeUnit.MILLISECONDS,
         new LinkedBlockingQueue<>(),
-        work -> {
-          Thread thread = new Thread(work, "site-training");
-          thread.setDaemon(true); // work that ignores its cancellation must not hold the process
-          return thread;
-        },
+        Daemons.named("site-training"),
         new ThreadPoolExecutor.DiscardPolicy());
   }
 

@@ -17,6 +17,7 @@ import io.tributary.common.masks.Members;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
@@ -155,8 +156,8 @@ public record UpdateExplanation(
    */
   public static UpdateExplanation of(SiteConfig config, JobSpec job) {
     try (LocalTrainer trainer = SiteTrainers.open(config)) {
-      SiteIdentity identity = SiteIdentity.load(config, Clock.systemUTC());
-      SiteName name = identity.name();
+      TlsMaterial identity = config.tls().load(Clock.systemUTC());
+      SiteName name = identity.site();
       if (job.asksStatistics()) {
         return Kinds.with(
             of(name, config.policy(), config.training(), trainer, job, WireLimits.DEFAULT),
@@ -175,14 +176,14 @@ public record UpdateExplanation(
     }
   }
 
-  private static List<String> masks(SiteIdentity site, SitePolicy policy, JobSpec job) {
+  private static List<String> masks(TlsMaterial identity, SitePolicy policy, JobSpec job) {
     if (!job.masksUpdates()) {
       return List.of("not masked: the coordinator stores this update in the clear");
     }
     List<String> members = job.privacy().members();
     Set<String> trusted =
         new HashSet<>(policy.trustedSites() == null ? Set.of() : policy.trusted().keySet());
-    trusted.add(site.name().value());
+    trusted.add(identity.site().value());
     int size =
         members == null
             ? Math.min(job.round().cohort(), PrivacyRules.MOST_MEMBERS)
@@ -216,9 +217,9 @@ public record UpdateExplanation(
             "at most %,d bytes follow the values: a nonce, and shares of the mask's key under pads",
             Members.mostTrailerBytes(job)),
         "this site's line in the policy.trusted-sites of others: "
-            + site.name()
+            + identity.site()
             + " "
-            + Certificates.fingerprint(site.material().chain().get(0).getPublicKey()));
+            + Certificates.fingerprint(identity.chain().get(0).getPublicKey()));
   }
 
   private static UpdateExplanation ofPrivate(

@@ -1,6 +1,5 @@
 package io.tributary.client;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.receipts.StatementVerifier;
@@ -18,6 +17,7 @@ import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,13 +50,26 @@ class ClientCoreTest {
   private ClientCore connected(SessionBounds bounds) {
     ClientCore core =
         ClientCore.open(
-            new SiteSetup(new SiteName("north"), SitePolicy.DEFAULT, SiteTraining.AS_THE_JOB_SAYS, ReconnectBounds.DEFAULT, WireLimits.DEFAULT, bounds, true, 1, null),
+            new SiteSetup(
+                new SiteName("north"),
+                SitePolicy.DEFAULT,
+                SiteTraining.AS_THE_JOB_SAYS,
+                ReconnectBounds.DEFAULT,
+                WireLimits.DEFAULT,
+                bounds,
+                true,
+                1,
+                null),
             new FakeTrainer(),
             home,
-            new ClientPorts(agentThread::add, (delayMillis, action) -> () -> {}, dialed -> {
+            new ClientPorts(
+                agentThread::add,
+                (delayMillis, action) -> () -> {},
+                dialed -> {
                   listener = dialed;
                   return new CompletableFuture<>();
-                }, new TaskExecutor() {
+                },
+                new TaskExecutor() {
                   @Override
                   public <R> Ticket submit(
                       io.tributary.common.wire.TaskId task,
@@ -65,11 +78,15 @@ class ClientCoreTest {
                       java.util.function.Consumer<Ending<R>> whenEnded) {
                     throw new AssertionError("nothing is to be done");
                   }
-                }, Clock.systemUTC(), (StatementVerifier)
+                },
+                Clock.systemUTC(),
+                (StatementVerifier)
                     Proxy.newProxyInstance(
                         StatementVerifier.class.getClassLoader(),
                         new Class<?>[] {StatementVerifier.class},
-                        (proxy, method, arguments) -> null), CrashPoint.NONE, Optional.empty()));
+                        (proxy, method, arguments) -> null),
+                CrashPoint.NONE,
+                Optional.empty()));
     core.start();
     runAll();
     listener.opened(connection);

@@ -82,7 +82,13 @@ final class ClientTrainingTest {
   }
 
   private static TaskOrder order(JobSpec job) {
-    return new TaskOrder(FakeCoordinator.train(1, 1), Digest.sha256(job.toJson()), Manifest.of(ByteBuffer.wrap(model()), model().length), new UpdateTerms(job, PLAN, TestJobs.LIMITS), null, null);
+    return new TaskOrder(
+        FakeCoordinator.train(1, 1),
+        Digest.sha256(job.toJson()),
+        Manifest.of(ByteBuffer.wrap(model()), model().length),
+        new UpdateTerms(job, PLAN, TestJobs.LIMITS),
+        null,
+        null);
   }
 
   private ModelDownload received(TaskOrder order) throws IOException {

@@ -31,7 +31,13 @@ final class OutboxTest {
   }
 
   private TaskOrder order(int attempt) {
-    return new TaskOrder(FakeCoordinator.train(1, attempt), Statements.digest("job"), Manifest.of(ByteBuffer.wrap(new byte[] {1}), 1), new UpdateTerms(job, new LocalPlan(123, 5, 77), TestJobs.LIMITS), null, null);
+    return new TaskOrder(
+        FakeCoordinator.train(1, attempt),
+        Statements.digest("job"),
+        Manifest.of(ByteBuffer.wrap(new byte[] {1}), 1),
+        new UpdateTerms(job, new LocalPlan(123, 5, 77), TestJobs.LIMITS),
+        null,
+        null);
   }
 
   private ReadyUpdate put(Outbox outbox, int attempt) throws IOException {

@@ -98,7 +98,13 @@ class SitePolicyTest {
     AtomicLong minutes = new AtomicLong();
     InstantSource time = () -> Instant.ofEpochSecond(60 * minutes.get());
     TaskOrder order =
-        new TaskOrder(FakeCoordinator.train(1, 1), Digest.sha256(job.toJson()), null, new UpdateTerms(job, null, WireLimits.DEFAULT), null, null);
+        new TaskOrder(
+            FakeCoordinator.train(1, 1),
+            Digest.sha256(job.toJson()),
+            null,
+            new UpdateTerms(job, null, WireLimits.DEFAULT),
+            null,
+            null);
     Callable<String> fortyMinutes =
         () ->
             new SiteConsent(

@@ -144,9 +144,21 @@ final class SiteWorld {
 
     void open() {
       SiteSetup setup =
-          new SiteSetup(SITE, SitePolicy.DEFAULT, SiteTraining.AS_THE_JOB_SAYS, new ReconnectBounds(10L, 100L), limits, new SessionBounds(2_000, 64), untilDone, 1, null);
+          new SiteSetup(
+              SITE,
+              SitePolicy.DEFAULT,
+              SiteTraining.AS_THE_JOB_SAYS,
+              new ReconnectBounds(10L, 100L),
+              limits,
+              new SessionBounds(2_000, 64),
+              untilDone,
+              1,
+              null);
       ClientPorts ports =
-          new ClientPorts(agent::add, this::schedule, listener -> {
+          new ClientPorts(
+              agent::add,
+              this::schedule,
+              listener -> {
                 CompletableFuture<WireConnection> dialed = new CompletableFuture<>();
                 network.add(
                     () -> {
@@ -157,7 +169,12 @@ final class SiteWorld {
                       }
                     });
                 return dialed;
-              }, new Bench(), clock, verifier(), this::reached, Optional.empty());
+              },
+              new Bench(),
+              clock,
+              verifier(),
+              this::reached,
+              Optional.empty());
       core = ClientCore.open(setup, trainer, home, ports);
       core.start();
     }

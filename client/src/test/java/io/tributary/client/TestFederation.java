@@ -100,7 +100,11 @@ final class TestFederation {
     X509Bundle issued = issueSite(name);
     return new SiteConfig(
         new SiteConfig.Coordinator("127.0.0.1", port, null),
-        new SiteConfig.Tls(write(name + ".pem", issued.getCertificatePEM()).toString(), write(name + "-key.pem", issued.getPrivateKeyPEM()).toString(), write("ca.pem", root.getCertificatePEM()).toString(), null),
+        new SiteConfig.Tls(
+            write(name + ".pem", issued.getCertificatePEM()).toString(),
+            write(name + "-key.pem", issued.getPrivateKeyPEM()).toString(),
+            write("ca.pem", root.getCertificatePEM()).toString(),
+            null),
         directory.resolve("home-" + name).toString(),
         DataSource.of(directory.resolve("data-" + name).toString()),
         null,

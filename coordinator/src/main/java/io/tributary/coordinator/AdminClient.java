@@ -2,8 +2,6 @@ package io.tributary.coordinator;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
@@ -11,6 +9,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.PageServer;
+import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
@@ -46,7 +45,6 @@ import java.util.concurrent.CompletionException;
 public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final byte[] NOTHING = {};
-  private static final ObjectMapper JSON = JsonMapper.builder().build();
 
   private final Path home; // on another machine: the person's directory
   private final Route route; // null on this machine
@@ -154,7 +152,7 @@ public final class AdminClient implements JobReader {
 
   private static <T> T as(JsonNode answer, Class<T> type) {
     try {
-      return JSON.treeToValue(answer, type);
+      return Json.MAPPER.treeToValue(answer, type);
     } catch (JsonProcessingException e) {
       throw failed(
           "the coordinator speaks another version of the admin API (%s)"
@@ -177,7 +175,7 @@ public final class AdminClient implements JobReader {
             TlsMaterial.loadPerson(home, Clock.systemUTC()), TlsProvider.preferred());
     try (WireClient wire = new WireClient(Clock.systemUTC())) {
       PageServer.Answer answer = wire.http(route, tls, method, path, content).join();
-      JsonNode body = JSON.readTree(answer.body());
+      JsonNode body = Json.MAPPER.readTree(answer.body());
       if (answer.code() / 100 != 2) {
         throw said(answer.code(), body);
       }
@@ -198,7 +196,7 @@ public final class AdminClient implements JobReader {
       return askRemote(method, path, content);
     }
     try {
-      JsonNode endpoint = JSON.readTree(Files.readAllBytes(CoordinatorHome.endpoint(home)));
+      JsonNode endpoint = Json.MAPPER.readTree(Files.readAllBytes(CoordinatorHome.endpoint(home)));
       String token =
           Files.readString(CoordinatorHome.adminToken(home), StandardCharsets.US_ASCII).strip();
       String host = InetAddress.getLoopbackAddress().getHostAddress();
@@ -215,7 +213,7 @@ public final class AdminClient implements JobReader {
       }
       int code = http.getResponseCode();
       try (InputStream answer = code / 100 == 2 ? http.getInputStream() : http.getErrorStream()) {
-        JsonNode body = JSON.readTree(answer == null ? NOTHING : answer.readAllBytes());
+        JsonNode body = Json.MAPPER.readTree(answer == null ? NOTHING : answer.readAllBytes());
         if (code / 100 != 2) {
           throw said(code, body);
         }

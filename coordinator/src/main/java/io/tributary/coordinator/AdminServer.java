@@ -1,8 +1,6 @@
 package io.tributary.coordinator;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -13,6 +11,7 @@ import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
@@ -106,7 +105,6 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
 
   private static final long ANSWER_TIMEOUT_MILLIS = 2_000;
   private static final long CHANGE_TIMEOUT_MILLIS = 5_000;
-  private static final ObjectMapper JSON = JsonMapper.builder().build();
 
   /** Jobs whose sheets are remembered. */
   private static final int MAX_SHEETS = 4;
@@ -379,7 +377,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
               "status",
               answer.code(),
               "reason",
-              JSON.readTree(answer.body()).path("error").asText());
+              Json.MAPPER.readTree(answer.body()).path("error").asText());
     }
     return answer;
   }
@@ -497,7 +495,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
   /** With the keys of a job's file, not those of its Java record. */
   private static JsonNode canonical(JobSpec job) {
     try {
-      return JSON.readTree(job.toJson());
+      return Json.MAPPER.readTree(job.toJson());
     } catch (IOException e) {
       throw new IllegalStateException("canonical JSON cannot be read back", e);
     }

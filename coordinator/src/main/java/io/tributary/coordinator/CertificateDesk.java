@@ -5,6 +5,7 @@ import io.tributary.certs.SigningRequest;
 import io.tributary.certs.SiteRegister;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PeerIdentity;
@@ -27,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -48,6 +50,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
 
   private static final long UPKEEP_HOURS = 12;
   private static final int MAX_WAITING_REQUESTS = 256;
+  private static final ThreadFactory THREADS = Daemons.named("coordinator-certificates");
 
   private final SiteRegister register;
   private final boolean registered;
@@ -55,16 +58,10 @@ final class CertificateDesk implements Registrar, AutoCloseable {
   private final Clock clock;
   private final Audit audit;
   private final AtomicLong untold = new AtomicLong(); // strangers
-  private final ScheduledExecutorService watching =
-      Executors.newScheduledThreadPool(2, CertificateDesk::thread);
+  private final ScheduledExecutorService watching = Executors.newScheduledThreadPool(2, THREADS);
   private final ExecutorService signing =
       new ThreadPoolExecutor(
-          1,
-          1,
-          0,
-          TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(MAX_WAITING_REQUESTS),
-          CertificateDesk::thread);
+          1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING_REQUESTS), THREADS);
   private final AtomicReference<String> lastTrouble = new AtomicReference<>();
   private Set<String> revocations; // the watching task's
 
@@ -239,12 +236,6 @@ final class CertificateDesk implements Registrar, AutoCloseable {
     } catch (RuntimeException e) {
       var unused = trouble(e);
     }
-  }
-
-  private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "coordinator-certificates");
-    thread.setDaemon(true);
-    return thread;
   }
 
   @Override

@@ -279,7 +279,15 @@ public record CoordinatorConfig(
    * @param home state directory
    */
   public static CoordinatorConfig local(Path certificates, Path home) {
-    return new CoordinatorConfig(new Listen("127.0.0.1", 0), home.toString(), TlsFiles.in(certificates.toString()), new Admin(0), null, null, null, null);
+    return new CoordinatorConfig(
+        new Listen("127.0.0.1", 0),
+        home.toString(),
+        TlsFiles.in(certificates.toString()),
+        new Admin(0),
+        null,
+        null,
+        null,
+        null);
   }
 
   /** The same, keeping the updates of published rounds. */

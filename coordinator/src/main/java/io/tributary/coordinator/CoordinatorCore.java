@@ -78,8 +78,7 @@ public final class CoordinatorCore {
       RandomGenerator random,
       Optional<SiteVerifier> siteVerifier,
       Optional<RemoteSum> remote,
-      Optional<TestData> test) {
-  }
+      Optional<TestData> test) {}
 
   /**
    * What deployments may choose.

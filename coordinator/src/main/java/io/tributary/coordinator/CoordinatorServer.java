@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -121,7 +122,17 @@ public final class CoordinatorServer implements AutoCloseable {
               limits,
               config.limits().pace(),
               options(config, start),
-              new CoordinatorCore.Ports(owner, owner, disk, clock, signer, start.crash(), new SecureRandom(), Optional.of(new SiteCertificates(own.root())), Optional.empty(), Optional.empty()));
+              new CoordinatorCore.Ports(
+                  owner,
+                  owner,
+                  disk,
+                  clock,
+                  signer,
+                  start.crash(),
+                  new SecureRandom(),
+                  Optional.of(new SiteCertificates(own.root())),
+                  Optional.empty(),
+                  Optional.empty()));
       owner.onFailure(core::fail);
       examine(core);
       ledger.beginWriting(); // from here on the home is changed
@@ -232,13 +243,7 @@ public final class CoordinatorServer implements AutoCloseable {
 
   private ExecutorService diskPool() {
     ExecutorService pool =
-        Executors.newFixedThreadPool(
-            DISK_THREADS,
-            task -> {
-              Thread thread = new Thread(task, "coordinator-disk");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newFixedThreadPool(DISK_THREADS, Daemons.named("coordinator-disk"));
     parts.push(
         () -> {
           pool.shutdown(); // records and erasures that are under way are finished

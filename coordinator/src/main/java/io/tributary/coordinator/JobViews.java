@@ -1,10 +1,9 @@
 package io.tributary.coordinator;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.job.BestRound;
@@ -34,8 +33,6 @@ import java.util.function.Function;
 final class JobViews {
   /** Most jobs in a list: the newest. */
   static final int MAX_LISTED = 1_000;
-
-  private static final ObjectMapper JSON = JsonMapper.builder().build();
 
   private final Ledger ledger;
   private final Path home;
@@ -185,7 +182,7 @@ final class JobViews {
     List<RoundRecord> records = new ArrayList<>();
     for (String json : ledger.records(row.runId())) {
       try {
-        records.add(JSON.readValue(json, RoundRecord.class));
+        records.add(Json.MAPPER.readValue(json, RoundRecord.class));
       } catch (JsonProcessingException e) {
         throw new LedgerException(
             "a record of job " + row.name() + " in the ledger is not readable", e);

@@ -1,6 +1,7 @@
 package io.tributary.coordinator;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.LedgerException;
 import java.io.UncheckedIOException;
@@ -28,14 +29,7 @@ final class OwnerThread implements Executor, Timer, AutoCloseable {
   private volatile Consumer<Throwable> onFailure = failure -> {};
 
   OwnerThread() {
-    thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread owner = new Thread(task, "coordinator-owner");
-              owner.setDaemon(true);
-              return owner;
-            });
+    thread = new ScheduledThreadPoolExecutor(1, Daemons.named("coordinator-owner"));
     thread.setRemoveOnCancelPolicy(true);
   }
 

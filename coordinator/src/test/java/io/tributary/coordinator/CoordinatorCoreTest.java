@@ -1,6 +1,5 @@
 package io.tributary.coordinator;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,6 +32,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -79,7 +79,17 @@ class CoordinatorCoreTest {
             WireLimits.DEFAULT,
             Pace.DEFAULT,
             options,
-            new CoordinatorCore.Ports(queue::add, timer, queue::add, CLOCK, new PaperNotary(), moments::add, new Random(7), Optional.empty(), Optional.empty(), Optional.empty()));
+            new CoordinatorCore.Ports(
+                queue::add,
+                timer,
+                queue::add,
+                CLOCK,
+                new PaperNotary(),
+                moments::add,
+                new Random(7),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
     made.start();
     core = made;
     drain();

@@ -84,7 +84,15 @@ class CoordinatorServerTest {
   }
 
   private CoordinatorConfig config(int port) {
-    return new CoordinatorConfig(new CoordinatorConfig.Listen("127.0.0.1", port), directory.resolve("home").toString(), CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()), new CoordinatorConfig.Admin(0), null, null, null, null);
+    return new CoordinatorConfig(
+        new CoordinatorConfig.Listen("127.0.0.1", port),
+        directory.resolve("home").toString(),
+        CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()),
+        new CoordinatorConfig.Admin(0),
+        null,
+        null,
+        null,
+        null);
   }
 
   private CoordinatorServer start(int port) {
@@ -385,7 +393,15 @@ class CoordinatorServerTest {
   @Test
   void missingCertificatesAreNamed() {
     CoordinatorConfig config =
-        new CoordinatorConfig(null, directory.resolve("home").toString(), CoordinatorConfig.TlsFiles.in(directory.resolve("nowhere").toString()), null, null, null, null, null);
+        new CoordinatorConfig(
+            null,
+            directory.resolve("home").toString(),
+            CoordinatorConfig.TlsFiles.in(directory.resolve("nowhere").toString()),
+            null,
+            null,
+            null,
+            null,
+            null);
     assertThatThrownBy(
             () ->
                 CoordinatorServer.start(

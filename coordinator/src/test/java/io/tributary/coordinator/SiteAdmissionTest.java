@@ -1,6 +1,5 @@
 package io.tributary.coordinator;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,6 +32,7 @@ import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -63,7 +63,17 @@ class SiteAdmissionTest {
             WireLimits.DEFAULT,
             Pace.DEFAULT,
             CoordinatorCore.Options.DEFAULT,
-            new CoordinatorCore.Ports(queue::add, timer, queue::add, Clock.systemUTC(), signer(), moment -> {}, new Random(7), Optional.empty(), Optional.empty(), Optional.empty()));
+            new CoordinatorCore.Ports(
+                queue::add,
+                timer,
+                queue::add,
+                Clock.systemUTC(),
+                signer(),
+                moment -> {},
+                new Random(7),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
     core.start();
     drain();
   }

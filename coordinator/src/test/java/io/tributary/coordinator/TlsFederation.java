@@ -75,7 +75,15 @@ final class TlsFederation {
       String home, int port, int runningJobs, CoordinatorServer.StartOptions options) {
     CoordinatorServer server =
         CoordinatorServer.start(
-            new CoordinatorConfig(new CoordinatorConfig.Listen("127.0.0.1", port), directory.resolve(home).toString(), CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()), new CoordinatorConfig.Admin(0), new CoordinatorConfig.Limits(null, null, null, null, null, runningJobs, null), null, null, null),
+            new CoordinatorConfig(
+                new CoordinatorConfig.Listen("127.0.0.1", port),
+                directory.resolve(home).toString(),
+                CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()),
+                new CoordinatorConfig.Admin(0),
+                new CoordinatorConfig.Limits(null, null, null, null, null, runningJobs, null),
+                null,
+                null,
+                null),
             options,
             Clock.systemUTC());
     opened.add(server);

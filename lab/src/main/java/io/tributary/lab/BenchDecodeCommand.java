@@ -1,8 +1,8 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Json;
 import io.tributary.cli.Usage;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.Json;
 import io.tributary.lab.bench.DecodingBenchmark;
 import io.tributary.lab.bench.PyTorchPeer;
 import java.io.IOException;

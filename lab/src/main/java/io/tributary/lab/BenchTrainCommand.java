@@ -1,9 +1,9 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Json;
 import io.tributary.cli.Usage;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.Json;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.bench.TrainingBenchmark;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.TokenBatch;
@@ -159,7 +160,7 @@ final class FrozenFeatures implements AutoCloseable {
         };
     CompletableFuture<?>[] workers = new CompletableFuture<?>[threads];
     for (int i = 0; i < threads; i++) {
-      workers[i] = CompletableFuture.runAsync(work, FrozenFeatures::start);
+      workers[i] = CompletableFuture.runAsync(work, each -> Daemons.start("text-encoder", each));
     }
     try {
       CompletableFuture.allOf(workers).join();
@@ -173,12 +174,6 @@ final class FrozenFeatures implements AutoCloseable {
       encoded++;
       keep(texts.get(i), vectors[i]);
     }
-  }
-
-  private static void start(Runnable work) {
-    Thread thread = new Thread(work, "text-encoder");
-    thread.setDaemon(true);
-    thread.start();
   }
 
   private int width() {

@@ -1,6 +1,5 @@
 package io.tributary.cli.demo;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
@@ -14,6 +13,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.store.Json;
 import io.tributary.examples.shakespeare.SpeakingRole;
 import io.tributary.examples.shakespeare.SpokenPlays;
 import io.tributary.examples.spam.Mail;
@@ -130,17 +130,16 @@ public final class Corpora {
     Path file = Files.write(scratch.resolve("mails.jsonl"), SpamSites.lines(encoded));
     DataSource source =
         ConfigReader.readJson(
-            new ObjectMapper()
-                .writeValueAsBytes(
-                    Map.of(
-                        "path",
-                        file.toString(),
-                        "format",
-                        "json-lines",
-                        "text",
-                        "text",
-                        "label",
-                        "label")),
+            Json.MAPPER.writeValueAsBytes(
+                Map.of(
+                    "path",
+                    file.toString(),
+                    "format",
+                    "json-lines",
+                    "text",
+                    "text",
+                    "label",
+                    "label")),
             DataSource.class,
             "the mails");
     Counted shown = new Counted();

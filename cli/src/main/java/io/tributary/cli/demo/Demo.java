@@ -2,7 +2,6 @@ package io.tributary.cli.demo;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.MappingIterator;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.JobLine;
@@ -14,6 +13,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
@@ -196,7 +196,7 @@ abstract class Demo<R> {
     JobSummary summary;
     try {
       String lastLine = coordinator.endOfLog().strip().lines().reduce("", (a, b) -> b);
-      summary = new ObjectMapper().readValue(lastLine, JobSummary.class);
+      summary = Json.MAPPER.readValue(lastLine, JobSummary.class);
     } catch (JsonProcessingException e) {
       throw failed("the coordinator ended without a summary", coordinator);
     }
@@ -210,7 +210,7 @@ abstract class Demo<R> {
   static List<RoundRecord> records(FederationHome home) {
     Path file = home.run().resolve(ROUNDS_FILE);
     try (MappingIterator<RoundRecord> lines =
-        new ObjectMapper().readerFor(RoundRecord.class).readValues(file.toFile())) {
+        Json.MAPPER.readerFor(RoundRecord.class).readValues(file.toFile())) {
       return lines.readAll();
     } catch (IOException e) {
       throw new UserErrorException(Kind.FAILED, file + " cannot be read: " + e.getMessage(), e);

@@ -1,6 +1,6 @@
 package io.tributary.cli.demo;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.common.store.Json;
 import io.tributary.examples.spam.Mail;
 import io.tributary.simulation.FederationHome.SiteFiles;
 import java.io.ByteArrayOutputStream;
@@ -33,10 +33,10 @@ final class SpamSites {
   }
 
   static byte[] lines(List<Mail> mails) throws IOException {
-    ObjectMapper json = new ObjectMapper();
     ByteArrayOutputStream lines = new ByteArrayOutputStream();
     for (Mail mail : mails) {
-      lines.write(json.writeValueAsBytes(new Line(mail.spam() ? "spam" : "ham", mail.text())));
+      lines.write(
+          Json.MAPPER.writeValueAsBytes(new Line(mail.spam() ? "spam" : "ham", mail.text())));
       lines.write('\n');
     }
     return lines.toByteArray();

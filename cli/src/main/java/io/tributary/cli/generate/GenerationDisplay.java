@@ -1,10 +1,10 @@
 package io.tributary.cli.generate;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.store.Json;
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.TextGenerator.Generation;
 import io.tributary.training.decode.TextGenerator.Listener;
@@ -72,8 +72,7 @@ public final class GenerationDisplay {
 
   /** Prints one object on one line. */
   private void json(Generation generation) throws IOException {
-    ObjectMapper mapper = new ObjectMapper();
-    ObjectNode json = mapper.createObjectNode();
+    ObjectNode json = Json.MAPPER.createObjectNode();
     json.put("cacheBytes", generation.cacheBytes());
     ArrayNode texts = json.putArray("texts");
     for (int p = 0; p < prompts.size(); p++) {
@@ -85,7 +84,7 @@ public final class GenerationDisplay {
           .put("tokens", text.tokens().size())
           .put("ending", text.ending().toString());
     }
-    print(mapper.writeValueAsString(json) + "\n");
+    print(Json.MAPPER.writeValueAsString(json) + "\n");
   }
 
   private void print(String text) {

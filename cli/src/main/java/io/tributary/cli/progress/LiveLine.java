@@ -1,6 +1,7 @@
 package io.tributary.cli.progress;
 
 import io.tributary.common.config.OneLine;
+import io.tributary.common.runtime.Daemons;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -76,9 +77,7 @@ public final class LiveLine {
       System.setErr(PROCESS.beside(PROCESS.err));
       Runtime.getRuntime().addShutdownHook(new Thread(LiveLine::finish, "live-line-end"));
     }
-    Thread thread = new Thread(() -> PROCESS.run(arguments), "live-line");
-    thread.setDaemon(true);
-    thread.start();
+    Daemons.start("live-line", () -> PROCESS.run(arguments));
   }
 
   /**

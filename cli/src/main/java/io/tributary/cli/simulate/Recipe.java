@@ -2,7 +2,6 @@ package io.tributary.cli.simulate;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.cli.demo.FetchedFiles;
 import io.tributary.cli.progress.LiveLine;
@@ -10,6 +9,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import java.io.IOException;
 import java.io.InputStream;
@@ -175,8 +175,7 @@ public record Recipe(
     }
     try (ScratchDirectory scratch = ScratchDirectory.in(roles.getParent(), "roles");
         InputStream in = new GZIPInputStream(Files.newInputStream(file));
-        MappingIterator<JsonNode> lines =
-            new ObjectMapper().readerFor(JsonNode.class).readValues(in)) {
+        MappingIterator<JsonNode> lines = Json.MAPPER.readerFor(JsonNode.class).readValues(in)) {
       Path fresh = Files.createDirectory(scratch.path().resolve("roles"));
       for (int line = 1; lines.hasNextValue(); line++) {
         JsonNode role = lines.nextValue();

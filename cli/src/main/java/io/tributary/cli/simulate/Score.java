@@ -1,8 +1,8 @@
 package io.tributary.cli.simulate;
 
 import io.tributary.common.job.Scores;
+import io.tributary.common.model.KebabCase;
 import io.tributary.coordinator.job.RoundRecord;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.OptionalDouble;
 import java.util.function.Function;
@@ -52,6 +52,6 @@ public enum Score {
 
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return KebabCase.of(this);
   }
 }

@@ -61,9 +61,23 @@ public record SimulationRequest(
         rows == null
             ? read(data, dealt, sites)
             : new Data(rows, data == null ? "the trainer's own" : fileName(data));
-    return new SimulationOptions(fitted, read.data(), read.name(), sites, dealt, dropout, workers == null
+    return new SimulationOptions(
+        fitted,
+        read.data(),
+        read.name(),
+        sites,
+        dealt,
+        dropout,
+        workers == null
             ? Math.max(1, Runtime.getRuntime().availableProcessors() / Math.max(1, threads))
-            : workers, threads, out, Liars.NONE, false, null, null, false);
+            : workers,
+        threads,
+        out,
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   /** The texts that are dealt to the sites, and what people call them. */

@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.common.model.KebabCase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -56,6 +57,6 @@ public enum DataFormat {
 
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return KebabCase.of(this);
   }
 }

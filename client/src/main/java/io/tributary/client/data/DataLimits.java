@@ -1,5 +1,7 @@
 package io.tributary.client.data;
 
+import io.tributary.common.config.Kinds;
+
 /**
  * Every bound on what a site reads, in one place. What is counted is bounded before it is held.
  *
@@ -46,18 +48,7 @@ public record DataLimits(
 
   /** For data that is read while as much is held already. */
   DataLimits besideOthers() {
-    return new DataLimits(
-        maxBytes,
-        heapBytes / 2,
-        maxFiles,
-        maxDepth,
-        maxFileBytes,
-        maxRows,
-        maxRowChars,
-        maxColumns,
-        maxLabels,
-        maxLabelChars,
-        maxProblems);
+    return Kinds.with(this, "heap-bytes", heapBytes / 2);
   }
 
   /** Most rows of a table: its cells may lie on disk, but lists of its rows are held. */

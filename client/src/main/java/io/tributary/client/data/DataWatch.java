@@ -1,8 +1,16 @@
 package io.tributary.client.data;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.Daemons;
+import io.tributary.common.store.Sha256;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.security.MessageDigest;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -32,14 +40,14 @@ public final class DataWatch implements AutoCloseable {
   private final SiteData first;
 
   // The looking thread's, one look after the other.
-  private DataFingerprint seen;
+  private String seen;
 
   // Guarded by this.
   private Future<?> looking;
   private SiteData fresh;
 
   private DataWatch(
-      DataSource source, Path tokenizer, DataLimits limits, DataFingerprint seen, SiteData first) {
+      DataSource source, Path tokenizer, DataLimits limits, String seen, SiteData first) {
     this.source = source;
     this.tokenizer = tokenizer;
     this.limits = limits;
@@ -52,14 +60,8 @@ public final class DataWatch implements AutoCloseable {
             THREAD_IDLE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            DataWatch::named);
+            Daemons.named("site-data"));
     thread.allowCoreThreadTimeOut(true);
-  }
-
-  private static Thread named(Runnable work) {
-    Thread thread = new Thread(work, "site-data");
-    thread.setDaemon(true); // a disk that hangs must not keep the process alive
-    return thread;
   }
 
   /**
@@ -74,18 +76,39 @@ public final class DataWatch implements AutoCloseable {
 
   static DataWatch open(DataSource source, Path tokenizer, DataLimits limits) {
     // Before the reading, so that what changes meanwhile is seen as a change.
-    DataFingerprint seen = look(source, limits);
+    String seen = look(source, limits);
     return new DataWatch(source, tokenizer, limits, seen, SiteData.read(source, tokenizer, limits));
   }
 
   /** Null if there is nothing to be seen; reading then says why. */
-  private static DataFingerprint look(DataSource source, DataLimits limits) {
+  private static String look(DataSource source, DataLimits limits) {
     try {
-      return DataFingerprint.of(source, limits);
+      return fingerprint(source, limits);
     } catch (IOException | UserErrorException e) {
       LOG.debug("cannot look at {}", source.path(), e);
       return null;
     }
+  }
+
+  /**
+   * What a site's files look like from outside: their paths, sizes, times of change and keys, in
+   * one digest. Cheap, and equal as long as they are not changed.
+   *
+   * @throws UserErrorException if nothing is there, or too much
+   */
+  static String fingerprint(DataSource source, DataLimits limits) throws IOException {
+    MessageDigest digest = Sha256.begin();
+    // Nothing tells that a database has changed: it is asked anew every day.
+    if (source.database() != null) {
+      digest.update(LocalDate.now(ZoneOffset.UTC).toString().getBytes(StandardCharsets.UTF_8));
+    }
+    for (Path file : DataFiles.at(source.location(), limits)) {
+      BasicFileAttributes seen = Files.readAttributes(file, BasicFileAttributes.class);
+      String line =
+          file + "\0" + seen.size() + "\0" + seen.lastModifiedTime() + "\0" + seen.fileKey() + "\0";
+      digest.update(line.getBytes(StandardCharsets.UTF_8));
+    }
+    return Sha256.hex(digest);
   }
 
   /** The site's {@code tokenizer.json}, or null. */
@@ -128,7 +151,7 @@ public final class DataWatch implements AutoCloseable {
   }
 
   private void lookAndRead() {
-    DataFingerprint before = look(source, limits);
+    String before = look(source, limits);
     if (before != null && before.equals(seen)) {
       return;
     }
@@ -154,7 +177,7 @@ public final class DataWatch implements AutoCloseable {
     }
   }
 
-  private void warnOnce(DataFingerprint broken, String why) {
+  private void warnOnce(String broken, String why) {
     if (broken == null ? seen != null : !broken.equals(seen)) {
       LOG.warn("the data has changed but cannot be used, so the old stays in use: {}", why);
     }

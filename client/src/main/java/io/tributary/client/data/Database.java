@@ -5,6 +5,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.Daemons;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -188,9 +189,7 @@ public record Database(
 
   private static FutureTask<Long> started(Callable<Long> work) {
     FutureTask<Long> task = new FutureTask<>(work);
-    Thread thread = new Thread(task, "site-query");
-    thread.setDaemon(true);
-    thread.start();
+    Daemons.start("site-query", task);
     return task;
   }
 

@@ -1,9 +1,9 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.common.model.KebabCase;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 
 /**
  * How a site's files spell characters; {@code data.encoding} of its file. It is stated and never
@@ -35,6 +35,6 @@ public enum TextEncoding {
 
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return KebabCase.of(this);
   }
 }

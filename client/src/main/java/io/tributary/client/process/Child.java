@@ -1,5 +1,6 @@
 package io.tributary.client.process;
 
+import io.tributary.common.runtime.Daemons;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -67,22 +68,15 @@ final class Child {
     this.lastHeardNanos = new AtomicLong(nanoTime.getAsLong());
     this.hook = new Thread(this::killTree, "trainer-process-end");
     Runtime.getRuntime().addShutdownHook(hook);
-    this.errors = thread("errors", this::readErrors);
-    thread("reader", this::readMessages);
-    thread("writer", this::writeMessages);
+    this.errors = Daemons.start("trainer-process-errors", this::readErrors);
+    Daemons.start("trainer-process-reader", this::readMessages);
+    Daemons.start("trainer-process-writer", this::writeMessages);
   }
 
   /** Starts it. */
   static Child start(ProcessBuilder builder, String name, LongSupplier nanoTime)
       throws IOException {
     return new Child(builder.start(), name, nanoTime);
-  }
-
-  private static Thread thread(String name, Runnable work) {
-    Thread thread = new Thread(work, "trainer-process-" + name);
-    thread.setDaemon(true);
-    thread.start();
-    return thread;
   }
 
   /**

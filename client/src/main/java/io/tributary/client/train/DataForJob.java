@@ -4,6 +4,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
@@ -47,7 +48,7 @@ public record DataForJob(
       return unplanned(job, null, List.of(), Map.of(), null);
     }
     if (job.data().features() != null) {
-      return unplanned(job, 0, List.of(), Map.of(), TaskExamples.NO_TABLE);
+      return unplanned(job, 0, List.of(), Map.of(), ModelTrainer.NO_TABLE);
     }
     TextModelConfig model = job.model().textConfig();
     TokenizedTexts texts = data.by(model.tokenizer()).orElse(null);
@@ -103,17 +104,6 @@ public record DataForJob(
 
   /** What the site itself objects to, beside its data. */
   public DataForJob refusedFor(String objection) {
-    return new DataForJob(
-        job,
-        objective,
-        contextLength,
-        trainingExamples,
-        predictions,
-        stepsPerRound,
-        textsCut,
-        copiesAcrossSplit,
-        missingLabels,
-        unknownLabels,
-        objection);
+    return Kinds.with(this, "refusal", objection);
   }
 }

@@ -6,6 +6,7 @@ import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
@@ -65,6 +66,10 @@ public final class ModelTrainer implements LocalTrainer {
 
   private static final int MAX_REFUSED_JOBS = 16;
   private static final int NAMED_RECORDS = 20;
+
+  static final String NO_TABLE =
+      "the job reads a table but this site's data is texts: its file must name a CSV or JSON Lines"
+          + " file as data, without data.text (for a directory of them, state data.format)";
 
   private final TrainingEngine engine;
   private final boolean ownsEngine;
@@ -135,10 +140,7 @@ public final class ModelTrainer implements LocalTrainer {
   public synchronized SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
     lookForChanges();
     List<SiteData> newest = candidate == null ? data : candidate;
-    SiteCheck table =
-        job.data().features() == null
-            ? null
-            : TaskExamples.rows(job, newest.get(0), oneClass).check();
+    SiteCheck table = job.data().features() == null ? null : table(job, newest.get(0)).check();
     if (table != null && table.refusal() != null) {
       return table;
     }
@@ -152,7 +154,7 @@ public final class ModelTrainer implements LocalTrainer {
     lookForChanges();
     SiteData site = (candidate == null ? data : candidate).get(0);
     if (job.modelConfig() instanceof TableConfig table) {
-      TaskExamples.requireKind(job, site);
+      requireKind(job, site);
       SiteData.TableRecords read;
       try {
         read = site.tableRecords(table);
@@ -323,8 +325,40 @@ public final class ModelTrainer implements LocalTrainer {
         : new UnitedExamples(data.stream().map(each -> TaskExamples.of(job, each)).toList());
   }
 
+  /**
+   * The rows of a table; what is wrong with them goes to the site's log, once.
+   *
+   * @throws TaskRefusedException if the data is no table
+   */
+  private TableExamples table(JobSpec job, SiteData data) {
+    requireKind(job, data);
+    return data.examples(
+        job,
+        oneClass,
+        problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
+  }
+
+  private static void requireKind(JobSpec job, SiteData data) {
+    if (job.data().image() != null && ((TableConfig) job.modelConfig()).convolves()) {
+      TrainingEngine.missingLibrary()
+          .ifPresent(
+              why -> {
+                throw new TaskRefusedException(why);
+              });
+    }
+    if ((job.data().image() != null) != data.holdsPictures()) {
+      throw new TaskRefusedException(
+          data.holdsPictures()
+              ? "the job reads a table but this site's data is pictures"
+              : "the job reads pictures but this site's data is none: its file must name folders of them as data, perhaps with data.format: images");
+    }
+    if (!data.holdsTable()) {
+      throw new TaskRefusedException(NO_TABLE);
+    }
+  }
+
   private TableExamples serving(JobSpec job, SiteData site) {
-    TableExamples examples = TaskExamples.rows(job, site, oneClass);
+    TableExamples examples = table(job, site);
     String refusal = examples.check().refusal();
     if (refusal != null) {
       throw new TaskRefusedException(refusal);

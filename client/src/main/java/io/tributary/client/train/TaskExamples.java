@@ -1,15 +1,12 @@
 package io.tributary.client.train;
 
 import io.tributary.client.data.SiteData;
-import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
-import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.training.TrainingEngine;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
@@ -23,17 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A site's data as a job's task sees it, or why it cannot serve the job. Refusals travel to the
- * coordinator: they name what the job says and count what the site has, but no label of the site's.
+ * A site's texts as a job's task sees them, or why they cannot serve the job. Refusals travel to
+ * the coordinator: they name what the job says and count what the site has, but no label of the
+ * site's.
  */
 final class TaskExamples {
   private static final Logger LOG = LoggerFactory.getLogger(TaskExamples.class);
 
   private static final int NAMED_LABELS = 20;
-
-  static final String NO_TABLE =
-      "the job reads a table but this site's data is texts: its file must name a CSV or JSON Lines"
-          + " file as data, without data.text (for a directory of them, state data.format)";
 
   private TaskExamples() {}
 
@@ -67,19 +61,6 @@ final class TaskExamples {
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }
-  }
-
-  /**
-   * The rows of a table; what is wrong with them goes to the site's log, once.
-   *
-   * @throws TaskRefusedException if the data is no table
-   */
-  static TableExamples rows(JobSpec job, SiteData data, boolean oneClass) {
-    requireKind(job, data);
-    return data.examples(
-        job,
-        oneClass,
-        problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
   }
 
   /** The texts as the job's model reads them; refuses for nothing that they hold. */
@@ -141,24 +122,5 @@ final class TaskExamples {
     // Texts of one class only are welcome: skewed labels are what federations have.
     return new LabelledExamples(
         labelled, texts.marks(), model.contextLength(), job.data().heldOutShare(), job.seed());
-  }
-
-  static void requireKind(JobSpec job, SiteData data) {
-    if (job.data().image() != null && ((TableConfig) job.modelConfig()).convolves()) {
-      TrainingEngine.missingLibrary()
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why);
-              });
-    }
-    if ((job.data().image() != null) != data.holdsPictures()) {
-      throw new TaskRefusedException(
-          data.holdsPictures()
-              ? "the job reads a table but this site's data is pictures"
-              : "the job reads pictures but this site's data is none: its file must name folders of them as data, perhaps with data.format: images");
-    }
-    if (!data.holdsTable()) {
-      throw new TaskRefusedException(NO_TABLE);
-    }
   }
 }

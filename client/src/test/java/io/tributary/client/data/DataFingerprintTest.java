@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class DataFingerprintTest {
   @TempDir private Path directory;
   private Path file;
-  private DataFingerprint before;
+  private String before;
 
   @BeforeEach
   void write() throws IOException {
@@ -25,8 +25,8 @@ final class DataFingerprintTest {
     before = look();
   }
 
-  private DataFingerprint look() throws IOException {
-    return DataFingerprint.of(DataSource.of(directory.toString()), Readings.LIMITS);
+  private String look() throws IOException {
+    return DataWatch.fingerprint(DataSource.of(directory.toString()), Readings.LIMITS);
   }
 
   @Test
@@ -39,13 +39,13 @@ final class DataFingerprintTest {
   @Test
   void changesWithSizeTimeNameAndNumber() throws IOException {
     Readings.write(file, "texts");
-    DataFingerprint longer = look();
+    String longer = look();
     assertThat(longer).isNotEqualTo(before);
     Files.setLastModifiedTime(file, FileTime.fromMillis(1_000));
-    DataFingerprint older = look();
+    String older = look();
     assertThat(older).isNotEqualTo(longer);
     Files.move(file, directory.resolve("a/c.txt"));
-    DataFingerprint renamed = look();
+    String renamed = look();
     assertThat(renamed).isNotEqualTo(older);
     Readings.write(directory.resolve("empty.txt"), "");
     assertThat(look()).isNotEqualTo(renamed);
@@ -66,7 +66,7 @@ final class DataFingerprintTest {
   @Test
   void thereIsNoneOfNothing() {
     assertThatThrownBy(
-            () -> DataFingerprint.of(DataSource.of(directory + "/none"), Readings.LIMITS))
+            () -> DataWatch.fingerprint(DataSource.of(directory + "/none"), Readings.LIMITS))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("does not exist");
   }

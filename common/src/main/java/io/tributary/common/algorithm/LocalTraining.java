@@ -61,7 +61,10 @@ public record LocalTraining(
         gradientClippingNorm,
         batchSize,
         epochs,
-        steps, null, null, null);
+        steps,
+        null,
+        null,
+        null);
   }
 
   /** AdamW with the defaults, for so many steps at every site. */

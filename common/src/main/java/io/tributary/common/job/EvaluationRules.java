@@ -1,7 +1,7 @@
 package io.tributary.common.job;
 
 import io.tributary.common.config.Checks;
-import java.util.Locale;
+import io.tributary.common.model.KebabCase;
 
 /**
  * When and where a job's models are judged. The first weights and the last round always are.
@@ -19,7 +19,7 @@ public record EvaluationRules(Integer every, On on, Double targetAccuracy) {
 
     @Override
     public String toString() {
-      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+      return KebabCase.of(this);
     }
   }
 

@@ -117,7 +117,9 @@ public record JobSpec(
       LocalTraining local,
       RoundRules round,
       UpdateRules update) {
-    this(name, seed, rounds, objective, model, data, local, round, update, null, null, null, null, null, null, null);
+    this(
+        name, seed, rounds, objective, model, data, local, round, update, null, null, null, null,
+        null, null, null);
   }
 
   /** Fills defaults and checks every value and the values together. */

@@ -1,10 +1,10 @@
 package io.tributary.common.job;
 
 import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
-import java.util.Locale;
 
 /** What is learned. It follows from the model: no stack and head serve two objectives. */
 public enum Objective {
@@ -71,6 +71,6 @@ public enum Objective {
 
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return KebabCase.of(this);
   }
 }

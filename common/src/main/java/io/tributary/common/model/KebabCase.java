@@ -2,11 +2,12 @@ package io.tributary.common.model;
 
 import java.util.Locale;
 
-/** How a constant is written in a job file. */
-final class KebabCase {
+/** How a constant is written in files and on the command line. */
+public final class KebabCase {
   private KebabCase() {}
 
-  static String of(Enum<?> constant) {
+  /** {@code LANGUAGE_MODEL} is {@code language-model}. */
+  public static String of(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -261,7 +260,7 @@ public final class ModelDirectory {
           System.arraycopy(piece, 0, into, (int) at, values);
         }
       }
-      return HexFormat.of().formatHex(sha256.digest());
+      return Sha256.hex(sha256);
     }
   }
 

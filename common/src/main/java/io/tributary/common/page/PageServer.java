@@ -2,14 +2,13 @@ package io.tributary.common.page;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -64,7 +63,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class PageServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PageServer.class);
-  private static final ObjectMapper JSON = JsonMapper.builder().build();
 
   private static final int MAX_VIEWERS = 24;
   private static final int THREADS = MAX_VIEWERS + 8;
@@ -126,11 +124,7 @@ public final class PageServer implements AutoCloseable {
   public record Answer(int code, String type, String body, String allow) {
     /** A value as JSON. */
     public static Answer of(int code, Object value) {
-      try {
-        return new Answer(code, "application/json", JSON.writeValueAsString(value), null);
-      } catch (JsonProcessingException e) {
-        throw new IllegalStateException("cannot write " + value.getClass() + " as JSON", e);
-      }
+      return new Answer(code, "application/json", Json.of(value), null);
     }
 
     /** A failure. */
@@ -165,11 +159,7 @@ public final class PageServer implements AutoCloseable {
           EXCHANGE_SECONDS,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(MAX_WAITING),
-          task -> {
-            Thread thread = new Thread(task, "page");
-            thread.setDaemon(true);
-            return thread;
-          });
+          Daemons.named("page"));
   private final Semaphore seats = new Semaphore(MAX_VIEWERS);
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Set<String> usedCodes = ConcurrentHashMap.newKeySet();
@@ -523,7 +513,8 @@ public final class PageServer implements AutoCloseable {
     List<byte[]> json = new ArrayList<>();
     for (Sheet.Section section : sections) {
       int known = before.sections().indexOf(section);
-      json.add(known < 0 ? JSON.writeValueAsBytes(section.html()) : before.json().get(known));
+      json.add(
+          known < 0 ? Json.MAPPER.writeValueAsBytes(section.html()) : before.json().get(known));
     }
     if (drawn.size() > MAX_VIEWERS) {
       drawn.clear();

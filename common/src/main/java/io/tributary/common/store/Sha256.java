@@ -33,6 +33,11 @@ public final class Sha256 {
     for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
       sha256.update(buffer, 0, read);
     }
-    return HexFormat.of().formatHex(sha256.digest());
+    return hex(sha256);
+  }
+
+  /** Ends a hash: 64 lower-case hexadecimal digits. */
+  public static String hex(MessageDigest begun) {
+    return HexFormat.of().formatHex(begun.digest());
   }
 }

@@ -3,7 +3,6 @@ package io.tributary.common.tls;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
-import java.net.URI;
 import java.util.Optional;
 import java.util.regex.Pattern;
 

@@ -169,6 +169,11 @@ public record TlsMaterial(
     }
   }
 
+  /** The name in a site's certificate. */
+  public SiteName site() {
+    return PeerIdentity.Site.of(chain.get(0)).name();
+  }
+
   /** Names the owner, never the key. */
   @Override
   public String toString() {

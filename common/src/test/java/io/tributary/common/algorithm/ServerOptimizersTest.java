@@ -40,7 +40,23 @@ class ServerOptimizersTest {
   }
 
   private static JobSpec job(ServerRules rules) {
-    return new JobSpec("optimize", 1L, 11, null, new ModelSpec(null, 256, 2, 1, 1, 2, 4), null, new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null), new RoundRules(2, null, null, null, null, null, null, null), null, null, rules, null, null, null, null, null);
+    return new JobSpec(
+        "optimize",
+        1L,
+        11,
+        null,
+        new ModelSpec(null, 256, 2, 1, 1, 2, 4),
+        null,
+        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
+        new RoundRules(2, null, null, null, null, null, null, null),
+        null,
+        null,
+        rules,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** One value through several rounds, as the fold does it. */

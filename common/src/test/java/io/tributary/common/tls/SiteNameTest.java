@@ -17,7 +17,7 @@ class SiteNameTest {
   @ValueSource(strings = {"a", "0", "hospital-north", "site.3_b", "king-richard-iii"})
   void acceptsNamesOfTheGrammarAndFindsThemInTheirUri(String name) {
     SiteName site = new SiteName(name);
-    
+
     assertThat(SiteName.fromUri("tributary://site/" + name)).contains(site);
   }
 

@@ -6,6 +6,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.receipts.StatementException;
+import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -31,9 +32,6 @@ import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -50,8 +48,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,8 +67,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
-  private static final Path PROCESS_STATUS = Path.of("/proc/self/status");
-  private static final Pattern PEAK_KIB = Pattern.compile("(?m)^VmHWM:\\s+(\\d+) kB$");
 
   /** A site that waits for an answer sends no more than these; of others the rest is ignored. */
   static final int MAX_HELD = 4;
@@ -963,11 +957,7 @@ public final class JobRunner {
 
   /** Most bytes of the process that were resident at once, or null where there is no Linux. */
   private static Long peakResidentBytes() {
-    try {
-      Matcher matcher = PEAK_KIB.matcher(Files.readString(PROCESS_STATUS));
-      return matcher.find() ? Long.parseLong(matcher.group(1)) * 1024 : null;
-    } catch (IOException e) {
-      return null;
-    }
+    long bytes = ResidentMemory.peakBytes();
+    return bytes == 0 ? null : bytes;
   }
 }

@@ -13,5 +13,4 @@ import java.nio.file.Path;
  * @param offered the weights, or a file in which the vector of an algorithm follows them
  */
 public record ModelReference(
-    int round, String digest, Path weights, Manifest manifest, Path offered) {
-}
+    int round, String digest, Path weights, Manifest manifest, Path offered) {}

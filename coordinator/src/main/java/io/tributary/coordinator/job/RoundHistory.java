@@ -8,6 +8,7 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.store.CrashMoment;
+import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationState;
@@ -176,13 +177,8 @@ final class RoundHistory {
             (wallMillis - busyMillis) / MILLIS_PER_SECOND,
             context.progress().pace());
     remember(record);
-    try { // durable before the next attempt opens: afterwards the ledger cannot rebuild it
-      context
-          .ledger()
-          .addRecord(context.runId(), round, attempt.attempt(), JSON.writeValueAsString(record));
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("cannot write a record as JSON", e);
-    }
+    // durable before the next attempt opens: afterwards the ledger cannot rebuild it
+    context.ledger().addRecord(context.runId(), round, attempt.attempt(), Json.of(record));
     context.crash().reached(CrashMoment.ROUND_RECORDED);
     context.journal().accept(record);
     if (heldOut != null && heldOut.scores() != null) {

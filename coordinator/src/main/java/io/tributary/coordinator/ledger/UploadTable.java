@@ -2,10 +2,9 @@ package io.tributary.coordinator.ledger;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.UploadRow.State;
 import java.sql.SQLException;
@@ -27,9 +26,8 @@ final class UploadTable {
   /** Most rounds whose order is remembered; twice as many as jobs may be worked on. */
   static final int MAX_ROUNDS = 16;
 
-  private static final ObjectMapper JSON = JsonMapper.builder().build();
   private static final ObjectReader METRICS =
-      JSON.readerFor(new TypeReference<Map<String, Double>>() {});
+      Json.MAPPER.readerFor(new TypeReference<Map<String, Double>>() {});
   private static final String OF_ROUND = " FROM uploads NOT INDEXED WHERE run = ? AND round = ?";
   private static final String SELECT =
       "SELECT round, site, position, attempt, digest, total_bytes, chunk_bytes, weight, metrics,"
@@ -79,7 +77,7 @@ final class UploadTable {
         upload.totalBytes(),
         upload.chunkBytes(),
         upload.weight(),
-        json(upload.metrics()),
+        Json.of(new TreeMap<>(upload.metrics())),
         upload.state().name(),
         upload.reason(),
         upload.receipt().toByteArray(),
@@ -248,13 +246,5 @@ final class UploadTable {
     Map<String, Long> bits = new TreeMap<>();
     metrics.forEach((name, value) -> bits.put(name, Double.doubleToLongBits(value)));
     return bits.toString();
-  }
-
-  private static String json(Map<String, Double> metrics) {
-    try {
-      return JSON.writeValueAsString(new TreeMap<>(metrics));
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("metrics are numbers by name", e);
-    }
   }
 }

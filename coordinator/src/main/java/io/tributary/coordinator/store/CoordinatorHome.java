@@ -1,11 +1,10 @@
 package io.tributary.coordinator.store;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.HomeLock;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.ledger.Ledger;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +42,6 @@ public final class CoordinatorHome implements AutoCloseable {
   private static final String MAKE_ANEW =
       "delete this one file and start again: it is made anew, and jobs, accepted updates and models"
           + " stay as they are. Nothing was changed";
-  private static final ObjectMapper JSON = JsonMapper.builder().build();
 
   /** A process's start is known to a second or so. */
   private static final Duration START_TOLERANCE = Duration.ofSeconds(2);
@@ -227,7 +225,7 @@ public final class CoordinatorHome implements AutoCloseable {
     Path file = endpoint(home);
     try {
       Instant published = Files.getLastModifiedTime(file).toInstant();
-      long pid = JSON.readTree(Files.readAllBytes(file)).path("pid").asLong();
+      long pid = Json.MAPPER.readTree(Files.readAllBytes(file)).path("pid").asLong();
       // After a restart of the machine another program may have the number.
       return ProcessHandle.of(pid)
           .filter(
@@ -249,7 +247,8 @@ public final class CoordinatorHome implements AutoCloseable {
   }
 
   private static byte[] json(Map<String, ?> values) throws JsonProcessingException {
-    return (JSON.writeValueAsString(new TreeMap<>(values)) + "\n").getBytes(StandardCharsets.UTF_8);
+    return (Json.MAPPER.writeValueAsString(new TreeMap<>(values)) + "\n")
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   /** Lets the next process in; what says where this one listened goes first. */

@@ -2,6 +2,7 @@ package io.tributary.coordinator.store;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.SqliteLedger;
@@ -96,11 +97,8 @@ public final class HomeLedger {
     if (directory == null) {
       return;
     }
-    try (var files = Files.list(directory)) {
-      for (Path file : files.toList()) {
-        Files.delete(file);
-      }
-      Files.delete(directory);
+    try {
+      ScratchDirectory.deleteTree(directory);
     } catch (IOException e) {
       // A copy that stays in the directory for temporary files does no harm.
       org.slf4j.LoggerFactory.getLogger(HomeLedger.class).debug("{} stays", directory, e);

@@ -1,12 +1,10 @@
 package io.tributary.coordinator.store;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
@@ -31,7 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LedgerRoundJournal implements Consumer<RoundRecord> {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerRoundJournal.class);
-  private static final ObjectMapper JSON = JsonMapper.builder().build();
 
   private record Attempt(int round, int attempt) {}
 
@@ -84,9 +81,7 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
     lane.execute(
         () -> {
           try {
-            write(new Attempt(record.round(), record.attempt()), JSON.writeValueAsString(record));
-          } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write a record as JSON", e);
+            write(new Attempt(record.round(), record.attempt()), Json.of(record));
           } catch (LedgerException e) {
             LOG.error("round {} is not recorded: {}", record.round(), e.getMessage());
           } catch (IOException e) {
@@ -111,7 +106,7 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
     StringBuilder lines = new StringBuilder();
     Set<Attempt> attempts = new HashSet<>();
     for (String json : ledger.records(runId)) {
-      JsonNode node = JSON.readTree(json);
+      JsonNode node = Json.MAPPER.readTree(json);
       attempts.add(new Attempt(node.path("round").asInt(), node.path("attempt").asInt()));
       lines.append(json).append('\n');
     }

@@ -3,7 +3,7 @@ package io.tributary.lab.bench;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.random.CounterRandom;
-import io.tributary.training.ResidentMemory;
+import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.TokenSampler;
 import io.tributary.training.engine.ComputeThreads;

@@ -1,7 +1,7 @@
 package io.tributary.lab.bench;
 
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.training.ResidentMemory;
+import io.tributary.common.runtime.ResidentMemory;
 
 /**
  * Trains for many steps and watches resident memory: what leaks in each step shows after a

@@ -58,7 +58,16 @@ final class SimulatedClient extends SimulatedHost {
             crashPoint(life),
             world.masks.map(masks -> masks.ports(this, home)));
     SiteSetup setup =
-        new SiteSetup(site, SitePolicy.DEFAULT, SiteTraining.AS_THE_JOB_SAYS, RECONNECT, Simulation.LIMITS, SESSION, false, world.schedule.seed(), null);
+        new SiteSetup(
+            site,
+            SitePolicy.DEFAULT,
+            SiteTraining.AS_THE_JOB_SAYS,
+            RECONNECT,
+            Simulation.LIMITS,
+            SESSION,
+            false,
+            world.schedule.seed(),
+            null);
     core =
         ClientCore.open(
             setup,

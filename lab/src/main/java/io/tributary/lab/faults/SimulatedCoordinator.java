@@ -67,7 +67,17 @@ final class SimulatedCoordinator extends SimulatedHost {
             Simulation.LIMITS,
             PACE,
             options(),
-            new CoordinatorCore.Ports(owner, timer, life.pool(), clock, world.notary, crashPoint(life), new SplittableRandom(world.events.random().nextLong()), world.masks.map(SiteVerifier.class::cast), Optional.empty(), Optional.empty()));
+            new CoordinatorCore.Ports(
+                owner,
+                timer,
+                life.pool(),
+                clock,
+                world.notary,
+                crashPoint(life),
+                new SplittableRandom(world.events.random().nextLong()),
+                world.masks.map(SiteVerifier.class::cast),
+                Optional.empty(),
+                Optional.empty()));
     core = started;
     var unusedFailure = started.failed().thenAccept(cause -> failed(life, unwrapped(cause)));
     started.start();

@@ -35,7 +35,15 @@ public final class SwarmJob {
    */
   static JobSpec of(SwarmOptions options) {
     int sites = options.clients();
-    return new JobSpec(NAME, 1L, options.allRounds(), null, model(options.parameters()), null, new LocalTraining(null, 0.1, null, null, null, null, 1, null, 1), new RoundRules(
+    return new JobSpec(
+        NAME,
+        1L,
+        options.allRounds(),
+        null,
+        model(options.parameters()),
+        null,
+        new LocalTraining(null, 0.1, null, null, null, null, 1, null, 1),
+        new RoundRules(
             sites,
             null,
             sites,
@@ -43,7 +51,15 @@ public final class SwarmJob {
             LONGEST_MILLIS,
             LONGEST_MILLIS,
             LONGEST_MILLIS,
-            ATTEMPTS), null, options.aggregation(), options.server(), null, null, null, null, null);
+            ATTEMPTS),
+        null,
+        options.aggregation(),
+        options.server(),
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   public static ModelSpec model(long parameters) {

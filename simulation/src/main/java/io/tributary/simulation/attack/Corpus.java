@@ -93,7 +93,23 @@ public sealed interface Corpus {
    * A job of this model and data in which all sites train in every round, and nothing bounds them.
    */
   default JobSpec job(long seed, int rounds, int sites, LocalTraining local) {
-    return new JobSpec("attacked", seed, rounds, null, job().model(), Kinds.with(job().data(), "held-out-share", 0.5), local, new RoundRules(sites, null, null, null, null, null, null, null), new UpdateRules(64.0, 256L, null), AggregationRules.UNBOUNDED, null, null, null, null, null, null);
+    return new JobSpec(
+        "attacked",
+        seed,
+        rounds,
+        null,
+        job().model(),
+        Kinds.with(job().data(), "held-out-share", 0.5),
+        local,
+        new RoundRules(sites, null, null, null, null, null, null, null),
+        new UpdateRules(64.0, 256L, null),
+        AggregationRules.UNBOUNDED,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   /**

@@ -1,12 +1,12 @@
 package io.tributary.simulation.attack;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -208,7 +208,7 @@ public final class Extensions {
                 + Trial.SITES
                 + " sites";
         try {
-          answers.set(new ObjectMapper().readValue(printed, double[][].class));
+          answers.set(Json.MAPPER.readValue(printed, double[][].class));
         } catch (JsonProcessingException e) {
           throw UserErrorException.failed(wanted + ", but printed " + OneLine.of(printed), e);
         }

@@ -1,6 +1,5 @@
 package io.tributary.simulation.attack;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.algorithm.UpdateReader;
 import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.job.JobSpec;
@@ -8,6 +7,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.common.tls.SiteName;
@@ -117,12 +117,11 @@ public record Recording(
         DurableFiles.write(
             directory.resolve("update-" + site + ".f32"), out -> FloatFile.write(update, out));
       }
-      ObjectMapper mapper = new ObjectMapper();
       DurableFiles.write(
           index,
-          mapper.writeValueAsBytes(
+          Json.MAPPER.writeValueAsBytes(
               Map.of(
-                  "job", mapper.readTree(job.toJson()),
+                  "job", Json.MAPPER.readTree(job.toJson()),
                   "tensors",
                       job.modelConfig().layout().tensors().stream()
                           .map(

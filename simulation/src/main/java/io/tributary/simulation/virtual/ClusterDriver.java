@@ -18,6 +18,7 @@ import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
 import io.tributary.coordinator.job.ModelReference;
@@ -169,7 +170,7 @@ final class ClusterDriver implements RemoteSum {
                 audience.stepDone();
               }
             })) {
-      ClusterNode.Report report = ClusterNode.JSON.readValue(json, ClusterNode.Report.class);
+      ClusterNode.Report report = Json.MAPPER.readValue(json, ClusterNode.Report.class);
       reports.put(report.site(), report);
       trainingNanos += report.nanos();
     }

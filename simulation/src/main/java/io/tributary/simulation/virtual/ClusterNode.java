@@ -1,6 +1,5 @@
 package io.tributary.simulation.virtual;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.client.SharedMemory;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataLimits;
@@ -23,6 +22,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -48,7 +48,6 @@ import java.util.function.LongSupplier;
  * any executor can take any site, and keeps one training engine for each task that runs at a time.
  */
 public final class ClusterNode implements Cluster.Node {
-  static final ObjectMapper JSON = new ObjectMapper();
   private static final int MAX_RECIPE_BYTES = 1 << 30;
 
   /** A recipe is this, and then its texts or a table's files; a network's file comes last. */
@@ -109,7 +108,7 @@ public final class ClusterNode implements Cluster.Node {
         0,
         new SourceText(
             "",
-            JSON.writeValueAsBytes(
+            Json.MAPPER.writeValueAsBytes(
                 new Head(
                     new String(options.job().toJson(), StandardCharsets.UTF_8),
                     options.partition().toString(),
@@ -143,7 +142,7 @@ public final class ClusterNode implements Cluster.Node {
    */
   public ClusterNode(byte[] recipe, Path scratch) throws IOException {
     ByteBuffer parts = ByteBuffer.wrap(recipe);
-    Head head = JSON.readValue(next(parts), Head.class);
+    Head head = Json.MAPPER.readValue(next(parts), Head.class);
     SimulatedData data;
     if (head.table() == null) {
       data =
@@ -240,7 +239,7 @@ public final class ClusterNode implements Cluster.Node {
     } catch (TaskRefusedException e) {
       report = new Report(site, 0, e.getMessage(), null, 0, null, null);
     }
-    return new byte[][] {JSON.writeValueAsBytes(report), kept};
+    return new byte[][] {Json.MAPPER.writeValueAsBytes(report), kept};
   }
 
   /** Says for how much an update counts, and which one its ticket has promised. */

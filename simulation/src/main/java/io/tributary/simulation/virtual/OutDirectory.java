@@ -1,12 +1,12 @@
 package io.tributary.simulation.virtual;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,14 +62,13 @@ final class OutDirectory {
     } else {
       requireEmpty(path);
       Files.createDirectories(path);
-      DurableFiles.write(file, new ObjectMapper().writeValueAsBytes(wanted));
+      DurableFiles.write(file, Json.MAPPER.writeValueAsBytes(wanted));
     }
     return new OutDirectory(path);
   }
 
   private static ObjectNode identity(SimulationOptions options) throws IOException {
-    ObjectMapper mapper = new ObjectMapper();
-    ObjectNode identity = mapper.createObjectNode();
+    ObjectNode identity = Json.MAPPER.createObjectNode();
     identity.put("format", FORMAT);
     identity.put("--sites", options.sites());
     identity.put("--partition", options.partition().toString());
@@ -89,14 +88,14 @@ final class OutDirectory {
     if (options.job().evaluatesOnTest()) {
       identity.put("the SHA-256 of --test", new TestRows(options.job(), options.test()).digest());
     }
-    identity.set("job", mapper.readTree(options.job().toJson()));
+    identity.set("job", Json.MAPPER.readTree(options.job().toJson()));
     identity.put(TEXTS, options.data().digest());
     return identity;
   }
 
   private static JsonNode read(Path file) throws IOException {
     try {
-      JsonNode found = new ObjectMapper().readTree(BoundedFile.read(file, MAX_IDENTITY_BYTES));
+      JsonNode found = Json.MAPPER.readTree(BoundedFile.read(file, MAX_IDENTITY_BYTES));
       if (found instanceof ObjectNode identity) {
         JsonNode threads = identity.remove(OLD_THREADS);
         return threads == null ? identity : identity.set(THREADS, threads);

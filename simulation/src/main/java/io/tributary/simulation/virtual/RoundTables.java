@@ -2,8 +2,8 @@ package io.tributary.simulation.virtual;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
 import java.io.Writer;
@@ -39,7 +39,6 @@ final class RoundTables {
   private final List<String> columns = new ArrayList<>(COLUMNS);
   private final Path csv;
   private final Path jsonLines;
-  private final ObjectMapper mapper = new ObjectMapper();
 
   private RoundTables(Path csv, Path jsonLines) {
     this.csv = csv;
@@ -77,7 +76,7 @@ final class RoundTables {
     if (Files.exists(jsonLines)) {
       for (String line : Files.readAllLines(jsonLines, StandardCharsets.UTF_8)) {
         try {
-          JsonNode node = mapper.readTree(line);
+          JsonNode node = Json.MAPPER.readTree(line);
           measured.put(key(node.path("round").asInt(), node.path("attempt").asInt()), node);
         } catch (JsonProcessingException torn) {
           break;
@@ -97,15 +96,15 @@ final class RoundTables {
 
   /** Adds a line to both files. */
   void add(RoundRecord record, RoundLine line) throws IOException {
-    ObjectNode json = mapper.valueToTree(record);
+    ObjectNode json = Json.MAPPER.valueToTree(record);
     if (line.wallSeconds() != null) {
       json.put(WALL, line.wallSeconds());
       json.put(TRAINING, line.trainingSeconds());
     }
-    append(jsonLines, mapper.writeValueAsString(json) + "\n");
+    append(jsonLines, Json.MAPPER.writeValueAsString(json) + "\n");
     StringBuilder row = new StringBuilder();
     try (CSVPrinter printer = new CSVPrinter(row, CSVFormat.RFC4180)) {
-      JsonNode cells = mapper.valueToTree(line);
+      JsonNode cells = Json.MAPPER.valueToTree(line);
       List<String> values = new ArrayList<>();
       for (String column : columns) {
         values.add(cells.findPath(column).asText(""));

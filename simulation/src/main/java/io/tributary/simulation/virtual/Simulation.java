@@ -1,6 +1,5 @@
 package io.tributary.simulation.virtual;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
@@ -20,6 +19,7 @@ import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.store.Json;
 import io.tributary.common.time.VirtualTime;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.SiteName;
@@ -95,7 +95,6 @@ public final class Simulation {
   private final List<RoundLine> lines = new ArrayList<>();
   private final Set<String> recorded = new HashSet<>(); // attempts that have a line
   private final BestRound best;
-  private final ObjectMapper mapper = new ObjectMapper();
   private long lineNanos = startNanos;
   private long lineTrainingNanos;
 
@@ -173,7 +172,7 @@ public final class Simulation {
               records,
               lines);
       for (String json : records) {
-        best.add(mapper.readValue(json, RoundRecord.class));
+        best.add(Json.MAPPER.readValue(json, RoundRecord.class));
       }
       audience.started(
           sites.size(),
@@ -347,7 +346,7 @@ public final class Simulation {
     long now = System.nanoTime();
     long training = driver.map(ClusterDriver::trainingNanos).orElseGet(workers::trainingNanos);
     try {
-      RoundRecord record = mapper.readValue(json, RoundRecord.class);
+      RoundRecord record = Json.MAPPER.readValue(json, RoundRecord.class);
       if (!recorded.add(record.round() + "." + record.attempt())) {
         return; // told again: the first record of an attempt stands
       }

@@ -9,7 +9,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.table.ScaledRows;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.SortedMap;
 
 /**
@@ -51,7 +50,21 @@ public record SimulationOptions(
    */
   public static SimulationOptions of(
       JobSpec job, SortedMap<SiteName, SimulatedData.Site> sites, String dataName, Path out) {
-    return new SimulationOptions(job, new SimulatedData.Given(sites), dataName, sites.size(), new Partition.ByFile(), 0, 1, 1, out, Liars.NONE, false, null, null, false);
+    return new SimulationOptions(
+        job,
+        new SimulatedData.Given(sites),
+        dataName,
+        sites.size(),
+        new Partition.ByFile(),
+        0,
+        1,
+        1,
+        out,
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   /** Most workers. */

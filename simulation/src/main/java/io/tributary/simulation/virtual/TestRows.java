@@ -55,7 +55,14 @@ record TestRows(JobSpec job, ScaledRows rows) {
         answers = Double.isFinite(loss) ? answers.plus(part.answers()) : AnswerSums.NONE;
       }
       return Double.isFinite(loss)
-          ? new RoundRecord.HeldOut(loss / rows.count(), loss, rows.count(), "on the test data", List.of(), answers.scores(job.data(), rows.count()), null)
+          ? new RoundRecord.HeldOut(
+              loss / rows.count(),
+              loss,
+              rows.count(),
+              "on the test data",
+              List.of(),
+              answers.scores(job.data(), rows.count()),
+              null)
           : new RoundRecord.HeldOut(
               null, 0, 0, "no loss: on the test data it is " + loss, List.of());
     } catch (IOException e) {
@@ -77,6 +84,6 @@ record TestRows(JobSpec job, ScaledRows rows) {
       rows.source().read(r, row);
       all.update(FloatFile.bytes(row).array());
     }
-    return java.util.HexFormat.of().formatHex(all.digest());
+    return Sha256.hex(all);
   }
 }

@@ -132,7 +132,16 @@ final class VirtualClient implements LocalTrainer {
     Life() {
       core =
           ClientCore.open(
-              new SiteSetup(name, POLICY, SiteTraining.AS_THE_JOB_SAYS, ReconnectBounds.DEFAULT, WireLimits.DEFAULT, SessionBounds.PATIENT, false, 0, null),
+              new SiteSetup(
+                  name,
+                  POLICY,
+                  SiteTraining.AS_THE_JOB_SAYS,
+                  ReconnectBounds.DEFAULT,
+                  WireLimits.DEFAULT,
+                  SessionBounds.PATIENT,
+                  false,
+                  0,
+                  null),
               VirtualClient.this,
               fleet.memory,
               new ClientPorts(

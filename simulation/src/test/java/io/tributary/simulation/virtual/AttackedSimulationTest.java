@@ -41,7 +41,21 @@ class AttackedSimulationTest {
   private SimulationResult run(
       int sites, int rounds, String text, AggregationRules rules, Liars liars) throws IOException {
     SimulationOptions plain =
-        new SimulationOptions(SimulationRules.fit(Jobs.tiny(sites, sites), sites, 0, null, rounds, null, null), new SimulatedData.Texts(List.of(SourceText.of("play", text))), "texts", sites, Partition.parse("iid"), 0, 2, 1, directory, Liars.NONE, false, null, null, false);
+        new SimulationOptions(
+            SimulationRules.fit(Jobs.tiny(sites, sites), sites, 0, null, rounds, null, null),
+            new SimulatedData.Texts(List.of(SourceText.of("play", text))),
+            "texts",
+            sites,
+            Partition.parse("iid"),
+            0,
+            2,
+            1,
+            directory,
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false);
     Path out = directory.resolve(rules.rule() + "-" + liars.sites());
     return Simulation.run(
         Kinds.with(

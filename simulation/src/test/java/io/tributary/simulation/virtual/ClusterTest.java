@@ -101,7 +101,21 @@ class ClusterTest {
     Table table =
         Table.read(DataSource.of("../examples/patients/north.csv"), DataLimits.standard());
     return Simulation.run(
-        new SimulationOptions(job, new SimulatedData.TableRows(table, null, null, null), "north", 6, Partition.parse("dirichlet:2"), 0.2, 1, 1, directory.resolve(out), Liars.NONE, false, null, null, false),
+        new SimulationOptions(
+            job,
+            new SimulatedData.TableRows(table, null, null, null),
+            "north",
+            6,
+            Partition.parse("dirichlet:2"),
+            0.2,
+            1,
+            1,
+            directory.resolve(out),
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false),
         SimulationListener.SILENT,
         Optional.ofNullable(cluster));
   }

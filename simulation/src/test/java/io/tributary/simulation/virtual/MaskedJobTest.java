@@ -272,7 +272,17 @@ class MaskedJobTest {
             WireLimits.DEFAULT,
             Pace.DEFAULT,
             new CoordinatorCore.Options(2, 9, true, true, () -> Long.MAX_VALUE),
-            new CoordinatorCore.Ports(time, time, time, Clock.systemUTC(), new Ed25519ReceiptSigner(receipts), CrashPoint.NONE, new SecureRandom(), masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty(), Optional.empty(), Optional.empty()));
+            new CoordinatorCore.Ports(
+                time,
+                time,
+                time,
+                Clock.systemUTC(),
+                new Ed25519ReceiptSigner(receipts),
+                CrashPoint.NONE,
+                new SecureRandom(),
+                masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
     core.start();
     List.copyOf(clients.keySet()).forEach(this::start);
   }
@@ -286,7 +296,16 @@ class MaskedJobTest {
     clients.put(
         site,
         ClientCore.open(
-            new SiteSetup(name, policy, SiteTraining.AS_THE_JOB_SAYS, ReconnectBounds.DEFAULT, WireLimits.DEFAULT, SessionBounds.PATIENT, false, 0, null),
+            new SiteSetup(
+                name,
+                policy,
+                SiteTraining.AS_THE_JOB_SAYS,
+                ReconnectBounds.DEFAULT,
+                WireLimits.DEFAULT,
+                SessionBounds.PATIENT,
+                false,
+                0,
+                null),
             new Trainer(SITES.indexOf(site) + 1),
             home,
             new ClientPorts(

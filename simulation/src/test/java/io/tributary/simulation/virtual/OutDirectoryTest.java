@@ -17,7 +17,21 @@ class OutDirectoryTest {
   @TempDir Path directory;
 
   private SimulationOptions options(JobSpec job, Partition partition, String text, int workers) {
-    return new SimulationOptions(job, new SimulatedData.Texts(List.of(SourceText.of("a", text))), "some texts", 3, partition, 0.1, workers, 1, directory.resolve("out"), Liars.NONE, false, null, null, false);
+    return new SimulationOptions(
+        job,
+        new SimulatedData.Texts(List.of(SourceText.of("a", text))),
+        "some texts",
+        3,
+        partition,
+        0.1,
+        workers,
+        1,
+        directory.resolve("out"),
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   private SimulationOptions options() {

@@ -46,7 +46,21 @@ class SimulationTest {
 
   private SimulationOptions options(
       JobSpec job, int sites, String partition, double dropout, int workers, String out) {
-    return new SimulationOptions(SimulationRules.fit(job, sites, dropout, null, null, null, null), new SimulatedData.Texts(texts()), "texts", sites, Partition.parse(partition), dropout, workers, 1, directory.resolve(out), Liars.NONE, false, null, null, false);
+    return new SimulationOptions(
+        SimulationRules.fit(job, sites, dropout, null, null, null, null),
+        new SimulatedData.Texts(texts()),
+        "texts",
+        sites,
+        Partition.parse(partition),
+        dropout,
+        workers,
+        1,
+        directory.resolve(out),
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   private static SimulationResult run(SimulationOptions options) throws IOException {
@@ -175,7 +189,21 @@ class SimulationTest {
     JobSpec job = Jobs.withAttempts(Jobs.tiny(6, 6), 20);
     SimulationOptions fitted = options(job, 6, "iid", 0.4, 2, "out");
     SimulationOptions strict =
-        new SimulationOptions(job.with(job.seed(), job.rounds(), job.round()), fitted.data(), "texts", 6, fitted.partition(), 0.4, 2, 1, fitted.out(), Liars.NONE, false, null, null, false);
+        new SimulationOptions(
+            job.with(job.seed(), job.rounds(), job.round()),
+            fitted.data(),
+            "texts",
+            6,
+            fitted.partition(),
+            0.4,
+            2,
+            1,
+            fitted.out(),
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false);
     SimulationResult result = run(strict);
     assertThat(result.outcome()).isEqualTo("completed");
     assertThat(result.lines()).extracting(RoundLine::outcome).contains("aborted");
@@ -240,7 +268,23 @@ class SimulationTest {
   @Test
   void sitesWithTooLittleTextAreRefusedBeforeAnythingIsWritten() {
     SimulationOptions options =
-        new SimulationOptions(Jobs.tiny(2, 2), new SimulatedData.Texts(List.of(SourceText.of("large", WORDS.repeat(40)), SourceText.of("small", "too short"))), "texts", 2, new Partition.ByFile(), 0, 1, 1, directory.resolve("out"), Liars.NONE, false, null, null, false);
+        new SimulationOptions(
+            Jobs.tiny(2, 2),
+            new SimulatedData.Texts(
+                List.of(
+                    SourceText.of("large", WORDS.repeat(40)), SourceText.of("small", "too short"))),
+            "texts",
+            2,
+            new Partition.ByFile(),
+            0,
+            1,
+            1,
+            directory.resolve("out"),
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false);
     assertThatThrownBy(() -> run(options))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("1 of 2 sites could not train (small has 9 bytes")

@@ -1,7 +1,7 @@
 package io.tributary.training.decode;
 
+import io.tributary.common.model.KebabCase;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * A finished text, without its prompt.
@@ -23,7 +23,7 @@ public record GeneratedText(String text, List<Integer> tokens, Ending ending) {
 
     @Override
     public String toString() {
-      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+      return KebabCase.of(this);
     }
   }
 

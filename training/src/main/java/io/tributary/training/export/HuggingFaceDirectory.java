@@ -1,12 +1,12 @@
 package io.tributary.training.export;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.training.export.ModelExport.Plan;
 import io.tributary.training.mapping.BertTensors;
@@ -31,7 +31,7 @@ import java.util.Set;
  * has a pooler, a layer with tanh that no weights make vanish.
  */
 final class HuggingFaceDirectory implements Plan {
-  private static final ObjectWriter JSON = new ObjectMapper().writerWithDefaultPrettyPrinter();
+  private static final ObjectWriter JSON = Json.MAPPER.writerWithDefaultPrettyPrinter();
 
   private final Twin twin;
   private final TransformerConfig config;

@@ -1,6 +1,6 @@
 package io.tributary.training.export;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -48,7 +48,7 @@ final class SafetensorsOutput {
       }
       at = end;
     }
-    byte[] json = new ObjectMapper().writeValueAsBytes(header);
+    byte[] json = Json.MAPPER.writeValueAsBytes(header);
     int padded = (json.length + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
     byte[] filled = Arrays.copyOf(json, padded);
     Arrays.fill(filled, json.length, padded, (byte) ' ');

@@ -1,8 +1,8 @@
 package io.tributary.training.network;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.common.model.KebabCase;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import org.deeplearning4j.nn.conf.ComputationGraphConfiguration;
 import org.deeplearning4j.nn.conf.MultiLayerConfiguration;
 
@@ -53,6 +53,6 @@ public enum NetworkKind {
 
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return KebabCase.of(this);
   }
 }

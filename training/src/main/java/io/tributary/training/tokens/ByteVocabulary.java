@@ -1,7 +1,7 @@
 package io.tributary.training.tokens;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -48,8 +48,7 @@ public final class ByteVocabulary {
 
   /** The {@code tokenizer.json}; always the same bytes. */
   public static byte[] file() {
-    ObjectMapper json = new ObjectMapper();
-    ObjectNode root = json.createObjectNode();
+    ObjectNode root = Json.MAPPER.createObjectNode();
     root.put("version", "1.0");
     root.putNull("truncation");
     root.putNull("padding");
@@ -72,7 +71,7 @@ public final class ByteVocabulary {
     }
     model.putArray("merges");
     try {
-      return json.writeValueAsBytes(root);
+      return Json.MAPPER.writeValueAsBytes(root);
     } catch (IOException e) {
       throw new UncheckedIOException("writing JSON to memory", e);
     }

@@ -1,4 +1,4 @@
-package io.tributary.training;
+package io.tributary.common.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

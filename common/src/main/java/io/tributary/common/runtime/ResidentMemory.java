@@ -1,4 +1,4 @@
-package io.tributary.training;
+package io.tributary.common.runtime;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.tributary.cli;
+package io.tributary.common.store;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
@@ -8,13 +8,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Results as machines read them.
+ * Plain JSON, with Jackson's defaults. What people write is read by {@link ConfigReader} instead.
  *
  * <p>Commands name no class of Jackson's, in code or signature: the JVM would load hundreds of them
  * to print a help text.
  */
 public final class Json {
-  private static final ObjectMapper MAPPER = new ObjectMapper();
+  /** Shared by the whole process: never configure it. */
+  public static final ObjectMapper MAPPER = new ObjectMapper();
 
   private Json() {}
 
@@ -23,12 +24,12 @@ public final class Json {
     try {
       return MAPPER.writeValueAsString(result);
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("plain records are always JSON", e);
+      throw new IllegalStateException("cannot write " + result.getClass() + " as JSON", e);
     }
   }
 
   /** The same in canonical JSON: keys by name, and none without a value. */
-  static String canonical(Object result) {
+  public static String canonical(Object result) {
     return new String(ConfigReader.toCanonicalJson(result), StandardCharsets.UTF_8);
   }
 
