@@ -200,7 +200,7 @@ public record SiteConfig(
    */
   public static SiteConfig local(int port, Path certificates, Path home) {
     return new SiteConfig(
-        new Coordinator("127.0.0.1", port),
+        new Coordinator("127.0.0.1", port, null),
         Tls.in(certificates),
         home.toString(),
         null,
