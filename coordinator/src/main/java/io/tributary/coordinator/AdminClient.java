@@ -1,5 +1,7 @@
 package io.tributary.coordinator;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.ssl.SslContext;
@@ -238,10 +240,6 @@ public final class AdminClient implements JobReader {
         return new UserErrorException(kind, code == 403 ? message + " (status 403)" : message);
       }
     }
-    return failed("the coordinator answers " + code + ": " + message, null);
-  }
-
-  private static UserErrorException failed(String message, Throwable cause) {
-    return new UserErrorException(UserErrorException.Kind.FAILED, message, cause);
+    return failed("the coordinator answers " + code + ": " + message);
   }
 }

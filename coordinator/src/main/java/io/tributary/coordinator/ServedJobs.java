@@ -1,5 +1,8 @@
 package io.tributary.coordinator;
 
+import static io.tributary.common.config.UserErrorException.failed;
+import static io.tributary.common.config.UserErrorException.refused;
+
 import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
@@ -546,8 +549,7 @@ final class ServedJobs implements Jobs {
     JobRow now = row(job.runId());
     if (now.state() == JobState.RUNNING && !suspending) {
       UserErrorException cannotGoOn =
-          new UserErrorException(
-              UserErrorException.Kind.FAILED,
+          failed(
               "job %s cannot go on: %s%s"
                   .formatted(
                       now.name(), summary.orElseThrow().reason(), CoordinatorServer.STOPPED));
@@ -749,9 +751,7 @@ final class ServedJobs implements Jobs {
   /** Throws when this process takes nothing up any more. */
   private void requireServing() {
     if (suspending || failure.isPresent()) {
-      throw new UserErrorException(
-          UserErrorException.Kind.FAILED,
-          "the coordinator is stopping: ask again when it has been started again");
+      throw failed("the coordinator is stopping: ask again when it has been started again");
     }
   }
 
@@ -764,10 +764,6 @@ final class ServedJobs implements Jobs {
 
   private static String described(JobRow row) {
     return JobViews.label(row.state()) + (row.reason().isEmpty() ? "" : " (" + row.reason() + ")");
-  }
-
-  private static UserErrorException refused(String message) {
-    return new UserErrorException(UserErrorException.Kind.REFUSED, message);
   }
 
   // ---- a job's directories and stores ----
@@ -884,8 +880,7 @@ final class ServedJobs implements Jobs {
       restoreLeases(job);
       return job;
     } catch (IOException e) {
-      throw new UserErrorException(
-          UserErrorException.Kind.FAILED,
+      throw failed(
           ("the coordinator cannot use %s (%s); nothing is lost: put that right and start it again,"
                   + " it goes on where it stood")
               .formatted(directory.root(), e),

@@ -1,7 +1,8 @@
 package io.tributary.cli.log;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.receipts.LogChain;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
@@ -46,8 +47,7 @@ public record SignedLog(String title, Entries entries) {
         file.toString(),
         reader -> {
           if (!Files.isRegularFile(file)) {
-            throw new UserErrorException(
-                Kind.FAILED,
+            throw failed(
                 "%s %s: name a %s file of a site, or one of `tributary log export`"
                     .formatted(
                         file,
@@ -101,8 +101,7 @@ public record SignedLog(String title, Entries entries) {
                 failed(
                     title
                         + " has no entries: the run has published no model yet, or the file is"
-                        + " empty",
-                    null));
+                        + " empty"));
   }
 
   private static void next(LogChain chain, SignedStatement statement, Good good)
@@ -121,9 +120,5 @@ public record SignedLog(String title, Entries entries) {
       case 1 -> "Entry 0 before it holds";
       default -> "Entries 0 to " + (chain.nextSequence() - 1) + " before it hold";
     };
-  }
-
-  private static UserErrorException failed(String message, Exception cause) {
-    return new UserErrorException(Kind.FAILED, message, cause);
   }
 }

@@ -1,5 +1,7 @@
 package io.tributary.client.process;
 
+import static io.tributary.common.config.UserErrorException.usage;
+
 import io.tributary.common.config.UserErrorException;
 import java.io.File;
 import java.nio.file.Files;
@@ -107,9 +109,5 @@ public record ProcessCommand(
     builder.environment().clear();
     builder.environment().putAll(environment);
     return builder;
-  }
-
-  private static UserErrorException usage(String message) {
-    return new UserErrorException(UserErrorException.Kind.USAGE, message);
   }
 }

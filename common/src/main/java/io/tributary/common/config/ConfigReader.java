@@ -1,5 +1,8 @@
 package io.tributary.common.config;
 
+import static io.tributary.common.config.UserErrorException.failed;
+import static io.tributary.common.config.UserErrorException.usage;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -137,10 +140,8 @@ public final class ConfigReader {
     } catch (CharacterCodingException e) {
       throw usage(file + " is not UTF-8 text: save it as UTF-8", e);
     } catch (IOException e) {
-      throw new UserErrorException(
-          UserErrorException.Kind.FAILED,
-          file + " cannot be read (" + reason(e) + "): check that it is a file you may read",
-          e);
+      throw failed(
+          file + " cannot be read (" + reason(e) + "): check that it is a file you may read", e);
     }
   }
 
@@ -148,8 +149,7 @@ public final class ConfigReader {
     if (bytes.length > MAX_CONFIG_BYTES) {
       throw usage(
           "%s has %s bytes but at most %s are read"
-              .formatted(source, bytes.length, MAX_CONFIG_BYTES),
-          null);
+              .formatted(source, bytes.length, MAX_CONFIG_BYTES));
     }
     String yaml = mapper == YAML ? new String(bytes, StandardCharsets.UTF_8) : null;
     ConfigFaults faults = new ConfigFaults(source, yaml, loaderOptions());
@@ -159,8 +159,7 @@ public final class ConfigReader {
       tree = mapper.readTree(bytes);
       if (type.isRecord() && (tree == null || tree.isMissingNode() || tree.isNull())) {
         throw usage(
-            source + " is empty: it takes " + String.join(", ", keys(mapper, wanted).keySet()),
-            null);
+            source + " is empty: it takes " + String.join(", ", keys(mapper, wanted).keySet()));
       }
       // Before the values are looked at: a mistyped key would otherwise be reported as a missing
       // one.
@@ -251,10 +250,6 @@ public final class ConfigReader {
             e instanceof FileSystemException named && named.getReason() != null
                 ? named.getReason()
                 : e.getMessage());
-  }
-
-  private static UserErrorException usage(String message, Throwable cause) {
-    return new UserErrorException(UserErrorException.Kind.USAGE, message, cause);
   }
 
   private static LoaderOptions loaderOptions() {

@@ -1,5 +1,7 @@
 package io.tributary.common.model;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -200,8 +202,7 @@ public final class ModelDirectory {
     try {
       String digest = scan(file, weights.length, weights);
       if (!digest.equals(description.digest())) {
-        throw failed(
-            file + " has SHA-256 " + digest + ": the file was changed; " + FETCH_AGAIN, null);
+        throw failed(file + " has SHA-256 " + digest + ": the file was changed; " + FETCH_AGAIN);
       }
       return weights;
     } catch (IOException e) {
@@ -262,9 +263,5 @@ public final class ModelDirectory {
       }
       return Sha256.hex(sha256);
     }
-  }
-
-  private static UserErrorException failed(String message, Throwable cause) {
-    return new UserErrorException(UserErrorException.Kind.FAILED, message, cause);
   }
 }

@@ -1,8 +1,9 @@
 package io.tributary.common.receipts;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.PeerRefusedException;
@@ -113,9 +114,5 @@ public final class Ed25519ReceiptSigner implements ReceiptSigner {
       throw failed("the receipt signer's private key cannot be read: it must be a file's own key");
     }
     return new Ed25519PrivateKeyParameters(secret);
-  }
-
-  private static UserErrorException failed(String message) {
-    return new UserErrorException(Kind.FAILED, message);
   }
 }

@@ -1,7 +1,8 @@
 package io.tributary.common.tls;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.UserErrorException.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -57,7 +58,7 @@ public final class PemFiles {
       throw failed(file + " holds no readable certificate: it must be PEM (BEGIN CERTIFICATE)", e);
     }
     if (certificates.isEmpty()) {
-      throw failed(file + " holds no certificate: it must be PEM (BEGIN CERTIFICATE)", null);
+      throw failed(file + " holds no certificate: it must be PEM (BEGIN CERTIFICATE)");
     }
     return certificates;
   }
@@ -76,8 +77,7 @@ public final class PemFiles {
       throw failed(
           file
               + " holds no unencrypted PKCS#8 key (BEGIN PRIVATE KEY): convert it with"
-              + " `openssl pkcs8 -topk8 -nocrypt`",
-          null);
+              + " `openssl pkcs8 -topk8 -nocrypt`");
     }
     try {
       byte[] der = Base64.getMimeDecoder().decode(matcher.group(1));
@@ -106,7 +106,7 @@ public final class PemFiles {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
       if (bytes.length > MAX_BYTES) {
-        throw failed(file + " is larger than " + MAX_BYTES + " bytes: it is no PEM file", null);
+        throw failed(file + " is larger than " + MAX_BYTES + " bytes: it is no PEM file");
       }
       return bytes;
     } catch (NoSuchFileException e) {
@@ -118,9 +118,5 @@ public final class PemFiles {
     } catch (IOException e) {
       throw failed(file + " cannot be read (" + e + "): check its permissions", e);
     }
-  }
-
-  private static UserErrorException failed(String message, Throwable cause) {
-    return new UserErrorException(Kind.FAILED, message, cause);
   }
 }

@@ -1,7 +1,8 @@
 package io.tributary.common.tls;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.UserErrorException.Kind;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -234,10 +235,6 @@ public record TlsMaterial(
     } catch (GeneralSecurityException e) {
       return false;
     }
-  }
-
-  private static UserErrorException failed(String message) {
-    return new UserErrorException(Kind.FAILED, message);
   }
 
   /** The signature scheme of a certificate's key. */

@@ -1,8 +1,9 @@
 package io.tributary.simulation.virtual;
 
+import static io.tributary.common.config.UserErrorException.usage;
+
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -68,7 +69,7 @@ public final class SimulationRules {
         fitted = Kinds.with(fitted, "algorithm", fitted.algorithm().among(sites));
       }
     } catch (IllegalArgumentException e) {
-      throw new UserErrorException(Kind.USAGE, e.getMessage(), e);
+      throw usage(e.getMessage(), e);
     }
     requireReachable(fitted, asked, dropout);
     return fitted;
@@ -134,9 +135,5 @@ public final class SimulationRules {
       logTerm += StrictMath.log((double) (trials - k) / (k + 1)) + logOdds;
     }
     return Math.min(1, sum);
-  }
-
-  private static UserErrorException usage(String message) {
-    return new UserErrorException(Kind.USAGE, message);
   }
 }
