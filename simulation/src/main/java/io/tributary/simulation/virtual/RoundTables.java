@@ -61,7 +61,7 @@ final class RoundTables {
     Files.deleteIfExists(jsonLines);
     Files.writeString(csv, String.join(",", tables.columns) + "\r\n");
     for (String json : records) {
-      RoundRecord record = tables.mapper.readValue(json, RoundRecord.class);
+      RoundRecord record = Json.MAPPER.readValue(json, RoundRecord.class);
       JsonNode old = measured.get(key(record.round(), record.attempt()));
       RoundLine line = RoundLine.of(record, seconds(old, WALL), seconds(old, TRAINING));
       tables.add(record, line);
