@@ -3,6 +3,7 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ final class HomeThreadsTest {
               given.set(config);
               return new FakeTrainer();
             });
-    ClientAgent.open(site.withTraining(new SiteTraining(null, stated)), options).close();
+    ClientAgent.open(Kinds.with(site, "training", new SiteTraining(null, stated)), options).close();
     return given.get().training().threads();
   }
 

@@ -3,6 +3,7 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope.MessageCase;
@@ -32,7 +33,7 @@ final class SiteStepsTest {
             directory,
             trainer,
             options -> options,
-            config -> config.withTraining(new SiteTraining(17, null)));
+            config -> Kinds.with(config, "training", new SiteTraining(17, null)));
   }
 
   @AfterEach
