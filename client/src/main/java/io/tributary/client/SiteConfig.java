@@ -90,11 +90,6 @@ public record SiteConfig(
       var unusedChecked = new Route(host, port, null).through(proxy, Map.of());
     }
 
-    /** Through the proxy of the environment, if it names one. */
-    public Coordinator(String host, Integer port) {
-      this(host, port, null);
-    }
-
     /** The way there from this process. */
     public Route route() {
       return new Route(host, port, null).through(proxy, System.getenv());
@@ -116,11 +111,6 @@ public record SiteConfig(
    *     default false
    */
   public record Tls(String certificate, String key, String ca, Boolean requirePostQuantum) {
-    /** With any key exchange of TLS 1.3. */
-    public Tls(String certificate, String key, String ca) {
-      this(certificate, key, ca, null);
-    }
-
     /** Reads and checks the files. */
     public TlsMaterial load(Clock clock) {
       return TlsMaterial.load(
@@ -132,7 +122,8 @@ public record SiteConfig(
       return new Tls(
           directory.resolve(CertificateFiles.SITE).toString(),
           directory.resolve(CertificateFiles.SITE_KEY).toString(),
-          directory.resolve(CertificateFiles.ROOT).toString());
+          directory.resolve(CertificateFiles.ROOT).toString(),
+          null);
     }
 
     /** Checks that all are named. */
@@ -209,7 +200,7 @@ public record SiteConfig(
    */
   public static SiteConfig local(int port, Path certificates, Path home) {
     return new SiteConfig(
-        new Coordinator("127.0.0.1", port),
+        new Coordinator("127.0.0.1", port, null),
         Tls.in(certificates),
         home.toString(),
         null,
@@ -236,24 +227,6 @@ public record SiteConfig(
       var unusedChecked = config.policy.trusted();
     }
     return config;
-  }
-
-  /** The same with other choices of its training. */
-  SiteConfig withTraining(SiteTraining other) {
-    return new SiteConfig(
-        coordinator,
-        tls,
-        home,
-        data,
-        policy,
-        reconnect,
-        other,
-        tokenizer,
-        trainers,
-        privacy,
-        admin,
-        onEvent,
-        syslog);
   }
 
   /** Where this site writes down who did what. */

@@ -35,7 +35,9 @@ final class OutboxTest {
         FakeCoordinator.train(1, attempt),
         Statements.digest("job"),
         Manifest.of(ByteBuffer.wrap(new byte[] {1}), 1),
-        new UpdateTerms(job, new LocalPlan(123, 5, 77), TestJobs.LIMITS));
+        new UpdateTerms(job, new LocalPlan(123, 5, 77), TestJobs.LIMITS),
+        null,
+        null);
   }
 
   private ReadyUpdate put(Outbox outbox, int attempt) throws IOException {

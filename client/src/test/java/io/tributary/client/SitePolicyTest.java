@@ -102,7 +102,9 @@ class SitePolicyTest {
             FakeCoordinator.train(1, 1),
             Digest.sha256(job.toJson()),
             null,
-            new UpdateTerms(job, null, WireLimits.DEFAULT));
+            new UpdateTerms(job, null, WireLimits.DEFAULT),
+            null,
+            null);
     Callable<String> fortyMinutes =
         () ->
             new SiteConsent(

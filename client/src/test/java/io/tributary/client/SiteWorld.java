@@ -152,7 +152,8 @@ final class SiteWorld {
               limits,
               new SessionBounds(2_000, 64),
               untilDone,
-              1);
+              1,
+              null);
       ClientPorts ports =
           new ClientPorts(
               agent::add,
@@ -172,7 +173,8 @@ final class SiteWorld {
               new Bench(),
               clock,
               verifier(),
-              this::reached);
+              this::reached,
+              Optional.empty());
       core = ClientCore.open(setup, trainer, home, ports);
       core.start();
     }

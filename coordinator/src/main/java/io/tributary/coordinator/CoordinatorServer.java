@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -130,6 +131,7 @@ public final class CoordinatorServer implements AutoCloseable {
                   start.crash(),
                   new SecureRandom(),
                   Optional.of(new SiteCertificates(own.root())),
+                  Optional.empty(),
                   Optional.empty()));
       owner.onFailure(core::fail);
       examine(core);
@@ -241,13 +243,7 @@ public final class CoordinatorServer implements AutoCloseable {
 
   private ExecutorService diskPool() {
     ExecutorService pool =
-        Executors.newFixedThreadPool(
-            DISK_THREADS,
-            task -> {
-              Thread thread = new Thread(task, "coordinator-disk");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newFixedThreadPool(DISK_THREADS, Daemons.named("coordinator-disk"));
     parts.push(
         () -> {
           pool.shutdown(); // records and erasures that are under way are finished
@@ -268,11 +264,6 @@ public final class CoordinatorServer implements AutoCloseable {
   /** Returns the port that sites connect to. */
   public int port() {
     return wire.port();
-  }
-
-  /** Returns the loopback port of the admin API. */
-  public int adminPort() {
-    return admin.port();
   }
 
   /** Returns the home. */

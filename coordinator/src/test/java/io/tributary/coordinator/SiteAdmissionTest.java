@@ -32,6 +32,7 @@ import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -69,7 +70,10 @@ class SiteAdmissionTest {
                 Clock.systemUTC(),
                 signer(),
                 moment -> {},
-                new Random(7)));
+                new Random(7),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
     core.start();
     drain();
   }

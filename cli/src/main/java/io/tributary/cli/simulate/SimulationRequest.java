@@ -73,7 +73,11 @@ public record SimulationRequest(
             : workers,
         threads,
         out,
-        Liars.NONE);
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   /** The texts that are dealt to the sites, and what people call them. */

@@ -1,5 +1,7 @@
 package io.tributary.common.model;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -11,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -201,8 +202,7 @@ public final class ModelDirectory {
     try {
       String digest = scan(file, weights.length, weights);
       if (!digest.equals(description.digest())) {
-        throw failed(
-            file + " has SHA-256 " + digest + ": the file was changed; " + FETCH_AGAIN, null);
+        throw failed(file + " has SHA-256 " + digest + ": the file was changed; " + FETCH_AGAIN);
       }
       return weights;
     } catch (IOException e) {
@@ -261,11 +261,7 @@ public final class ModelDirectory {
           System.arraycopy(piece, 0, into, (int) at, values);
         }
       }
-      return HexFormat.of().formatHex(sha256.digest());
+      return Sha256.hex(sha256);
     }
-  }
-
-  private static UserErrorException failed(String message, Throwable cause) {
-    return new UserErrorException(UserErrorException.Kind.FAILED, message, cause);
   }
 }

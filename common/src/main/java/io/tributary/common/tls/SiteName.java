@@ -3,7 +3,6 @@ package io.tributary.common.tls;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
-import java.net.URI;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -36,11 +35,6 @@ public record SiteName(String value) implements Comparable<SiteName> {
                   + " with a letter or a digit")
               .formatted(OneLine.of(value, MAX_CHARACTERS), MAX_CHARACTERS));
     }
-  }
-
-  /** Returns the identity as it stands in a certificate, {@code tributary://site/NAME}. */
-  public URI uri() {
-    return URI.create(URI_PREFIX + value);
   }
 
   /** Returns the site that a certificate's URI names, or nothing if it names no valid site. */

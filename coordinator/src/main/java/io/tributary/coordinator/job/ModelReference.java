@@ -13,9 +13,4 @@ import java.nio.file.Path;
  * @param offered the weights, or a file in which the vector of an algorithm follows them
  */
 public record ModelReference(
-    int round, String digest, Path weights, Manifest manifest, Path offered) {
-  /** Sites are offered the weights alone. */
-  public ModelReference(int round, String digest, Path weights, Manifest manifest) {
-    this(round, digest, weights, manifest, weights);
-  }
-}
+    int round, String digest, Path weights, Manifest manifest, Path offered) {}

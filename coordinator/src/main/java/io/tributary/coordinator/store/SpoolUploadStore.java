@@ -776,14 +776,6 @@ public final class SpoolUploadStore implements UploadStore {
       }
     }
 
-    long verifiedBytes() {
-      return verifiedBytes;
-    }
-
-    long totalBytes() {
-      return manifest.totalBytes();
-    }
-
     /** Checks and settles; the same answer when asked again, also by another process. */
     Commit commit(UploadFacts facts) throws IOException {
       Optional<UploadRow> standing = standing(site, task);

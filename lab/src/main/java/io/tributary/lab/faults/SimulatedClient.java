@@ -66,7 +66,8 @@ final class SimulatedClient extends SimulatedHost {
             Simulation.LIMITS,
             SESSION,
             false,
-            world.schedule.seed());
+            world.schedule.seed(),
+            null);
     core =
         ClientCore.open(
             setup,

@@ -54,7 +54,12 @@ public final class SwarmJob {
             ATTEMPTS),
         null,
         options.aggregation(),
-        options.server());
+        options.server(),
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   public static ModelSpec model(long parameters) {

@@ -104,6 +104,11 @@ public sealed interface Corpus {
         new RoundRules(sites, null, null, null, null, null, null, null),
         new UpdateRules(64.0, 256L, null),
         AggregationRules.UNBOUNDED,
+        null,
+        null,
+        null,
+        null,
+        null,
         null);
   }
 

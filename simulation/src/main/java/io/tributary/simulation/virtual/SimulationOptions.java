@@ -9,7 +9,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.table.ScaledRows;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.SortedMap;
 
 /**
@@ -46,35 +45,6 @@ public record SimulationOptions(
     Path initialWeights,
     ScaledRows test,
     boolean keepSpools) {
-  /** Masks are left out. */
-  public SimulationOptions(
-      JobSpec job,
-      SimulatedData data,
-      String dataName,
-      int sites,
-      Partition partition,
-      double dropout,
-      int workers,
-      int threadsPerWorker,
-      Path out,
-      Liars liars) {
-    this(
-        job,
-        data,
-        dataName,
-        sites,
-        partition,
-        dropout,
-        workers,
-        threadsPerWorker,
-        out,
-        liars,
-        false,
-        null,
-        null,
-        false);
-  }
-
   /**
    * Sites that have their data, on one worker; the name tells one simulation's data from another's.
    */
@@ -90,35 +60,15 @@ public record SimulationOptions(
         1,
         1,
         out,
-        Liars.NONE);
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   /** Most workers. */
   public static final int MAX_WORKERS = 256;
-
-  /** Every site is honest. */
-  public SimulationOptions(
-      JobSpec job,
-      List<SourceText> texts,
-      String dataName,
-      int sites,
-      Partition partition,
-      double dropout,
-      int workers,
-      int threadsPerWorker,
-      Path out) {
-    this(
-        job,
-        new SimulatedData.Texts(texts),
-        dataName,
-        sites,
-        partition,
-        dropout,
-        workers,
-        threadsPerWorker,
-        out,
-        Liars.NONE);
-  }
 
   /** Checks the bounds. */
   public SimulationOptions {

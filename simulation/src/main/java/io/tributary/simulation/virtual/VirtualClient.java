@@ -140,7 +140,8 @@ final class VirtualClient implements LocalTrainer {
                   WireLimits.DEFAULT,
                   SessionBounds.PATIENT,
                   false,
-                  0),
+                  0,
+                  null),
               VirtualClient.this,
               fleet.memory,
               new ClientPorts(

@@ -43,14 +43,19 @@ class AttackedSimulationTest {
     SimulationOptions plain =
         new SimulationOptions(
             SimulationRules.fit(Jobs.tiny(sites, sites), sites, 0, null, rounds, null, null),
-            List.of(SourceText.of("play", text)),
+            new SimulatedData.Texts(List.of(SourceText.of("play", text))),
             "texts",
             sites,
             Partition.parse("iid"),
             0,
             2,
             1,
-            directory);
+            directory,
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false);
     Path out = directory.resolve(rules.rule() + "-" + liars.sites());
     return Simulation.run(
         Kinds.with(

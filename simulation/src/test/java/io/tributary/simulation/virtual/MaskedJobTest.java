@@ -281,6 +281,7 @@ class MaskedJobTest {
                 CrashPoint.NONE,
                 new SecureRandom(),
                 masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty(),
+                Optional.empty(),
                 Optional.empty()));
     core.start();
     List.copyOf(clients.keySet()).forEach(this::start);
@@ -303,7 +304,8 @@ class MaskedJobTest {
                 WireLimits.DEFAULT,
                 SessionBounds.PATIENT,
                 false,
-                0),
+                0,
+                null),
             new Trainer(SITES.indexOf(site) + 1),
             home,
             new ClientPorts(

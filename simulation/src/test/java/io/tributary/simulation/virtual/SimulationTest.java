@@ -48,14 +48,19 @@ class SimulationTest {
       JobSpec job, int sites, String partition, double dropout, int workers, String out) {
     return new SimulationOptions(
         SimulationRules.fit(job, sites, dropout, null, null, null, null),
-        texts(),
+        new SimulatedData.Texts(texts()),
         "texts",
         sites,
         Partition.parse(partition),
         dropout,
         workers,
         1,
-        directory.resolve(out));
+        directory.resolve(out),
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   private static SimulationResult run(SimulationOptions options) throws IOException {
@@ -194,7 +199,11 @@ class SimulationTest {
             2,
             1,
             fitted.out(),
-            Liars.NONE);
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false);
     SimulationResult result = run(strict);
     assertThat(result.outcome()).isEqualTo("completed");
     assertThat(result.lines()).extracting(RoundLine::outcome).contains("aborted");
@@ -261,14 +270,21 @@ class SimulationTest {
     SimulationOptions options =
         new SimulationOptions(
             Jobs.tiny(2, 2),
-            List.of(SourceText.of("large", WORDS.repeat(40)), SourceText.of("small", "too short")),
+            new SimulatedData.Texts(
+                List.of(
+                    SourceText.of("large", WORDS.repeat(40)), SourceText.of("small", "too short"))),
             "texts",
             2,
             new Partition.ByFile(),
             0,
             1,
             1,
-            directory.resolve("out"));
+            directory.resolve("out"),
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false);
     assertThatThrownBy(() -> run(options))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("1 of 2 sites could not train (small has 9 bytes")
