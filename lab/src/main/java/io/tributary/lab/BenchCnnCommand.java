@@ -1,5 +1,6 @@
 package io.tributary.lab;
 
+import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.job.JobSpec;
@@ -27,16 +28,17 @@ final class BenchCnnCommand extends Benchmark {
   private static final int STEPS = 100;
   private static final int PAIRS = 3;
 
-  @Option(names = "--python", description = "One with PyTorch. Default: ${DEFAULT-VALUE}.")
-  private String python = "python3";
+  @Option(names = "--python", description = "One with PyTorch. Default: the system's.")
+  private String python;
 
   @Option(names = "--batch", description = "Default: ${DEFAULT-VALUE}.")
   private int batch = 10;
 
-  private record Pair(double ourMillis, double pytorchMillis) {}
+  private record Result(String peer, List<Double> ourMillis, List<Double> peerMillis) {}
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
+    PyTorchPeer peer = PyTorchPeer.findCnn(python, batch, STEPS);
     JobSpec job =
         JobSpec.fromYaml(
             "{name: bench, rounds: 1, round: {cohort: 1}, model: {preset: cnn}, data: {image: {width: 28, height: 28}, classes: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]}, local: {optimizer: sgd, learning-rate: 0.001, batch-size: %s, steps: %s}}"
@@ -51,7 +53,7 @@ final class BenchCnnCommand extends Benchmark {
                 into[i] = i < model.inputs() ? random.nextFloat() : (float) (row % 10);
               }
             });
-    List<Pair> pairs = new ArrayList<>();
+    Result result = new Result(peer.name(), new ArrayList<>(), new ArrayList<>());
     for (int pair = 0; pair <= PAIRS; pair++) { // the first warms up
       LiveLine.show("pair " + pair + " of " + PAIRS);
       try (TableEngine engine =
@@ -60,32 +62,19 @@ final class BenchCnnCommand extends Benchmark {
         var unused = engine.train(rows, job.local(), 0.001, 1, (step, steps, loss) -> {});
         double ours = (System.nanoTime() - began) / 1e6 / STEPS;
         if (pair > 0) {
-          Process peer =
-              new ProcessBuilder(
-                      "env",
-                      python,
-                      System.getProperty("tributary.lab") + "/peers/pytorch_cnn.py",
-                      "" + batch,
-                      "" + STEPS)
-                  .redirectError(ProcessBuilder.Redirect.INHERIT)
-                  .start();
-          String said = new String(peer.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-          Usage.require(
-              !said.isBlank(), "--python " + python + " gave no time: name one that has PyTorch");
-          pairs.add(new Pair(ours, Double.parseDouble(said)));
+          result.ourMillis().add(ours);
+          result.peerMillis().add(peer.number());
         }
       }
     }
     return print(
-        pairs,
-        out ->
-            pairs.forEach(
-                pair ->
-                    out.printf(
-                        Locale.ROOT,
-                        "%.1f ms a step, PyTorch %.1f: %.2f times (at most 1.5)%n",
-                        pair.ourMillis(),
-                        pair.pytorchMillis(),
-                        pair.ourMillis() / pair.pytorchMillis())));
+        result,
+        out -> {
+          for (int pair = 0; pair < PAIRS; pair++) {
+            double ours = result.ourMillis().get(pair);
+            double theirs = result.peerMillis().get(pair);
+            out.printf(Locale.ROOT, "%.1f ms a step, %s %.1f: %.2f times%n", ours, peer.name(), theirs, ours / theirs);
+          }
+        });
   }
 }

@@ -8,6 +8,7 @@ import picocli.CommandLine.Command;
     name = "bench",
     description = "Measure this machine beside a limit or a peer.",
     subcommands = {
+      BenchAllCommand.class,
       BenchTrainCommand.class,
       BenchTableCommand.class,
       BenchCnnCommand.class,

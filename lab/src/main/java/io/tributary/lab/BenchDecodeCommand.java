@@ -52,11 +52,11 @@ final class BenchDecodeCommand extends Benchmark {
     Usage.requireRange("--threads", threads, 1, 1024);
     TransformerConfig config = Usage.checked(this::config);
     PyTorchPeer pyTorch = peer ? PyTorchPeer.findDecoder(config, tokens, threads) : null;
-    double before = peer ? pyTorch.tokensPerSecond() : 0;
+    double before = peer ? pyTorch.number() : 0;
     DecodingBenchmark.Result result =
         Usage.checked(() -> DecodingBenchmark.run(config, threads, tokens));
-    double peerRate = peer ? (before + pyTorch.tokensPerSecond()) / 2 : 0;
-    return print(result, peerRate);
+    double peerRate = peer ? (before + pyTorch.number()) / 2 : 0;
+    return print(result, pyTorch, peerRate);
   }
 
   private TransformerConfig config() {
@@ -65,10 +65,11 @@ final class BenchDecodeCommand extends Benchmark {
     return vocabulary == null ? config : config.withVocabularySize(vocabulary);
   }
 
-  private int print(DecodingBenchmark.Result result, double peerRate) {
+  private int print(DecodingBenchmark.Result result, PyTorchPeer pyTorch, double peerRate) {
     Map<String, Object> json = Json.fields(result);
     json.put("cachedToUncached", result.cachedToUncached());
     if (peer) {
+      json.put("peer", pyTorch.name());
       json.put("peerTokensPerSecond", peerRate);
       json.put("ratioToPeer", result.cachedTokensPerSecond() / peerRate);
     }

@@ -1,5 +1,7 @@
 package io.tributary.lab;
 
+import java.util.Map;
+import io.tributary.lab.bench.Median;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -34,16 +36,21 @@ import picocli.CommandLine.Option;
     footer = {"", "Example:", "  tributary bench private"})
 final class BenchPrivateCommand extends Benchmark {
   private static final int COLUMNS = 50;
-  private static final int PAIRS = 7;
+  private static final int WARM_UP_PAIRS = 2;
 
   @Option(names = "--records", description = "Default: ${DEFAULT-VALUE}.")
   private int records = 400;
 
-  private record Pair(String model, int values, double plainMicros, double ratio) {}
+  @Option(names = "--pairs", description = "Timed, after two more. Default: ${DEFAULT-VALUE}.")
+  private int pairs = 5;
+
+  /** A model's plain step, and a private step's time by the plain one's in each pair. */
+  private record Price(String model, int values, double plainMicros, List<Double> ratios) {}
 
   @Override
   public Integer call() throws IOException {
     Usage.requireRange("--records", records, 100, 1_000_000);
+    Usage.requireRange("--pairs", pairs, 1, 100);
     CounterRandom random = new CounterRandom(1, "cells");
     List<String> columns = IntStream.range(0, COLUMNS).mapToObj(c -> "c" + c).toList();
     List<String> lines = new ArrayList<>(List.of(String.join(",", columns) + ",y"));
@@ -60,7 +67,7 @@ final class BenchPrivateCommand extends Benchmark {
           "data: {label: {name: y, classes: [a, b]}, features: "
               + columns.stream().map("{name: %s, range: [0, 999]}"::formatted).toList()
               + "}, model: ";
-      List<Pair> pairs =
+      List<Price> prices =
           List.of(
               measure(
                   "logistic regression", table, rows + "{preset: logistic-regression}", 64, 10_000),
@@ -76,22 +83,22 @@ final class BenchPrivateCommand extends Benchmark {
               measure("transformer", texts, "model: {preset: gpt-tiny}", 16, 3),
               measure("recurrent network", texts, "model: {preset: char-lstm}", 16, 1));
       return print(
-          pairs,
+          Map.of("models", prices),
           out ->
-              pairs.forEach(
-                  pair ->
+              prices.forEach(
+ price ->
                       out.printf(
                           Locale.ROOT,
                           "%-24s %,9d values: a private step takes %5.2f times the %,.0f"
                               + " microseconds of a plain one%n",
-                          pair.model(),
-                          pair.values(),
-                          pair.ratio(),
-                          pair.plainMicros())));
+                          price.model(),
+                          price.values(),
+                          Median.of(price.ratios()),
+                          price.plainMicros())));
     }
   }
 
-  private static Pair measure(String name, DataSource source, String model, int batch, int steps) {
+  private Price measure(String name, DataSource source, String model, int batch, int steps) {
     JobSpec job =
         JobSpec.fromYaml(
             "{name: b, rounds: 1, round: {cohort: 1}, local: {learning-rate: 0.001, batch-size: %d, steps: %d}, %s}"
@@ -100,14 +107,15 @@ final class BenchPrivateCommand extends Benchmark {
     Counted shown = new Counted();
     LiveLine.show(shown);
     SiteData data = SiteData.read(source, null);
-    List<Pair> pairs = new ArrayList<>();
+    List<Double> micros = new ArrayList<>();
+    List<Double> ratios = new ArrayList<>();
     try (ModelTrainer plain = new ModelTrainer(data);
         ModelTrainer careful = new ModelTrainer(data)) {
       PrivateData byRecord = careful.records(job);
       int[][] training = byRecord.records().split(new byte[1], job).training();
-      for (int pair = 0; pair < PAIRS; pair++) {
+      for (int pair = 0; pair < WARM_UP_PAIRS + pairs; pair++) {
         TaskControl control =
-            shown.task("%s, pair %d of %d: step".formatted(name, pair + 1, PAIRS));
+            shown.task("%s, pair %d of %d: step".formatted(name, pair + 1, WARM_UP_PAIRS + pairs));
         long began = System.nanoTime();
         var unused = plain.train(new TrainingTask(job, 1, new SiteName("a"), weights), control);
         long between = System.nanoTime();
@@ -124,18 +132,12 @@ final class BenchPrivateCommand extends Benchmark {
                               throw failure;
                             })
                         .train(0.001, 1, done -> control.progress(done, steps)));
-        pairs.add(
-            new Pair(
-                name,
-                job.modelConfig().layout().trainableCount(),
-                (between - began) / 1e3 / steps,
-                (double) (System.nanoTime() - between) / (between - began)));
+        if (pair >= WARM_UP_PAIRS) {
+          ratios.add((double) (System.nanoTime() - between) / (between - began));
+          micros.add((between - began) / 1e3 / steps);
+        }
       }
     }
-    return pairs.stream()
-        .skip(2)
-        .sorted(Comparator.comparingDouble(Pair::ratio))
-        .toList()
-        .get((PAIRS - 2) / 2); // the median, once warm
+    return new Price(name, job.modelConfig().layout().trainableCount(), Median.of(micros), ratios);
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.lab;
 
+import io.tributary.lab.bench.Median;
 import io.tributary.cli.Distribution;
 import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Option;
       "  tributary bench start --other ../old/cli/target/tributary",
       "  tributary bench start --command \"job list --config coordinator.yaml\""
     })
-final class BenchStartCommand extends Verb {
+final class BenchStartCommand extends Benchmark {
   @Option(names = "--command", description = "Its words. Default: ${DEFAULT-VALUE}.")
   private String command = "job --help";
 
@@ -37,15 +38,14 @@ final class BenchStartCommand extends Verb {
   @Option(names = "--times", description = "How often each. Default: ${DEFAULT-VALUE}.")
   private int times = 15;
 
-  @Mixin private Output output;
-
   /**
    * What is printed for machines.
    *
+   * @param millis of each run of this distribution
    * @param medianMillis by distribution, this one first
    * @param ratio of the first to the second; null when there is none
    */
-  private record Result(String command, Map<String, Double> medianMillis, Double ratio) {}
+  private record Result(String command, List<Double> millis, Map<String, Double> medianMillis, Double ratio) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -62,12 +62,11 @@ final class BenchStartCommand extends Verb {
     }
     Map<String, Double> medians = new LinkedHashMap<>();
     for (int i = 0; i < millis.length; i++) {
-      Arrays.sort(millis[i]);
-      medians.put(distributions.get(i).toString(), millis[i][times / 2]);
+      medians.put(distributions.get(i).toString(), Median.of(millis[i]));
     }
-    Double ratio = other == null ? null : millis[0][times / 2] / millis[1][times / 2];
-    return output.print(
-        new Result(command, medians, ratio),
+    Double ratio = other == null ? null : Median.of(millis[0]) / Median.of(millis[1]);
+    return print(
+        new Result(command, Arrays.stream(millis[0]).boxed().toList(), medians, ratio),
         out -> {
           out.printf("%s, median of %d, lower is better%n", command, times);
           medians.forEach(

@@ -30,6 +30,9 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "",
+      "The text output defines every figure. Both processes need 256 + 2 open files a client (ulimit -n).",
+      "The run fails if a site loses its connection, is refused, or gets no correct receipt. It also fails if the coordinator leaks a buffer or does not end, or if a published model is wrong. That is checked for the first three weighted means, up to five million parameters.",
+      "",
       "Examples:",
       "  tributary bench swarm --clients 100 --params 1000000 --rounds 3",
       "  tributary bench swarm --clients 32 --params 22000000 --rounds 3 \\",

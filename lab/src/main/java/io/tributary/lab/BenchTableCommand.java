@@ -1,5 +1,6 @@
 package io.tributary.lab;
 
+import io.tributary.lab.bench.Median;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -30,11 +31,11 @@ import picocli.CommandLine.Option;
 /** {@code bench table}. */
 @Command(
     name = "table",
-    description = "Train on a large CSV file as a site does, by turns with NumPy on one thread.",
+    description = {"Train on a large CSV file as a site does, by turns with NumPy on one thread.",
+    "Ours converts and scales each row as it reads it. NumPy's rows are ready."},
     footer = {"", "Example, where python3-numpy is installed:", "  tributary bench table"})
 final class BenchTableCommand extends Benchmark {
   private static final int COLUMNS = 50;
-  private static final int PAIRS = 5;
 
   @Option(names = "--rows", description = "Of 50 columns. Default: ${DEFAULT-VALUE}.")
   private int rows = 1_000_000;
@@ -42,15 +43,19 @@ final class BenchTableCommand extends Benchmark {
   @Option(names = "--python", description = "One with NumPy. Default: ${DEFAULT-VALUE}.")
   private String python = "/usr/bin/python3";
 
-  /** The pair with the median ratio. */
-  private record Pair(
-      String model, String optimizer, int batch, double rowsPerSecond, double ratioToNumpy) {}
+  @Option(names = "--pairs", description = "For each model. Default: ${DEFAULT-VALUE}.")
+  private int pairs = 5;
 
-  private record Result(double readSeconds, List<Pair> pairs, long peakResidentBytes) {}
+  /** The median rates of one model, and ours by NumPy's in each pair. */
+  private record Rate(
+      String model, String optimizer, int batch, double rowsPerSecond, double numpyRowsPerSecond, List<Double> ratiosToNumpy) {}
+
+  private record Result(double readSeconds, List<Rate> rates, long peakResidentBytes) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     Usage.requireRange("--rows", rows, 1_000, 20_000_000);
+    Usage.requireRange("--pairs", pairs, 1, 100);
     Usage.require(
         Files.isExecutable(Path.of(python)),
         "--python " + python + " is no program: name one that has NumPy");
@@ -59,13 +64,13 @@ final class BenchTableCommand extends Benchmark {
       long start = System.nanoTime();
       ModelTrainer trainer = new ModelTrainer(SiteData.read(DataSource.of(file.toString()), null));
       double seconds = (System.nanoTime() - start) / 1e9;
-      List<Pair> pairs = new ArrayList<>();
+      List<Rate> rates = new ArrayList<>();
       for (String optimizer : List.of("adamw", "sgd")) {
-        pairs.add(measure(trainer, 0, 64, 15_000, optimizer));
-        pairs.add(measure(trainer, 200, 10, 3_000, optimizer));
+        rates.add(measure(trainer, 0, 64, 15_000, optimizer));
+        rates.add(measure(trainer, 200, 10, 3_000, optimizer));
       }
       Result result =
-          new Result(seconds, pairs, ResidentMemory.peakBytes(ProcessHandle.current().pid()));
+          new Result(seconds, rates, ResidentMemory.peakBytes(ProcessHandle.current().pid()));
       return print(
           result,
           out -> {
@@ -75,17 +80,17 @@ final class BenchTableCommand extends Benchmark {
                 rows,
                 seconds,
                 result.peakResidentBytes() / 1e6);
-            pairs.forEach(
-                pair ->
+            rates.forEach(
+ rate ->
                     out.printf(
                         Locale.ROOT,
                         "%-20s %-6s batch %2d: %,10.0f rows/s, %.2f times NumPy's (higher is"
                             + " better)%n",
-                        pair.model(),
-                        pair.optimizer(),
-                        pair.batch(),
-                        pair.rowsPerSecond(),
-                        pair.ratioToNumpy()));
+                        rate.model(),
+                        rate.optimizer(),
+                        rate.batch(),
+                        rate.rowsPerSecond(),
+                        Median.of(rate.ratiosToNumpy())));
           });
     }
   }
@@ -111,7 +116,7 @@ final class BenchTableCommand extends Benchmark {
     return IntStream.range(0, COLUMNS).mapToObj(format::formatted).collect(Collectors.joining(","));
   }
 
-  private Pair measure(ModelTrainer trainer, int hidden, int batch, int steps, String optimizer)
+  private Rate measure(ModelTrainer trainer, int hidden, int batch, int steps, String optimizer)
       throws IOException, InterruptedException {
     String model = hidden == 0 ? "logistic-regression" : "mlp, width: " + hidden;
     JobSpec job =
@@ -125,22 +130,15 @@ final class BenchTableCommand extends Benchmark {
     Counted shown = new Counted();
     LiveLine.show(shown);
     var unusedWarm = trainer.train(task, shown.task("warms up, step"));
-    List<Pair> pairs = new ArrayList<>();
-    for (int pair = 1; pair <= PAIRS; pair++) {
+    List<Double> ours = new ArrayList<>();
+    List<Double> numpy = new ArrayList<>();
+    for (int pair = 1; pair <= pairs; pair++) {
       long start = System.nanoTime();
       var unused = trainer.train(task, shown.task(model + ", pair " + pair + ", step"));
-      double ours = 1e9 * steps * batch / (System.nanoTime() - start);
-      pairs.add(
-          new Pair(
-              model,
-              optimizer,
-              batch,
-              ours,
-              ours
-                  / PyTorchPeer.numpyRowsPerSecond(
-                      python, rows, COLUMNS, hidden, batch, steps, optimizer)));
+      ours.add(1e9 * steps * batch / (System.nanoTime() - start));
+      numpy.add(PyTorchPeer.numpyRowsPerSecond(python, rows, COLUMNS, hidden, batch, steps, optimizer));
     }
-    pairs.sort(Comparator.comparingDouble(Pair::ratioToNumpy));
-    return pairs.get(PAIRS / 2);
+    List<Double> ratios = IntStream.range(0, pairs).mapToObj(i -> ours.get(i) / numpy.get(i)).toList();
+    return new Rate(model, optimizer, batch, Median.of(ours), Median.of(numpy), ratios);
   }
 }

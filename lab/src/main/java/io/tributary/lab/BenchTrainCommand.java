@@ -15,7 +15,8 @@ import picocli.CommandLine.Option;
 /** {@code bench train}. */
 @Command(
     name = "train",
-    description = "Time a training step beside the matrix-product peak of the same run.",
+    description = {"Time a training step beside the matrix-product peak of the same run.",
+    "A step is forward, backward, clipping and AdamW."},
     footer = {
       "",
       "Example, beside PyTorch where python3-torch is installed:",
@@ -59,7 +60,7 @@ final class BenchTrainCommand extends Benchmark {
     PyTorchPeer.Step before = peer ? pyTorch.step() : null;
     TrainingBenchmark.Result result =
         Usage.checked(() -> TrainingBenchmark.run(config, batch, threads, steps));
-    return print(result, peer ? before.meanWith(pyTorch.step()) : null);
+    return print(result, pyTorch, peer ? before.meanWith(pyTorch.step()) : null);
   }
 
   private TransformerConfig config() {
@@ -72,9 +73,10 @@ final class BenchTrainCommand extends Benchmark {
         : config.edit().head(HeadRules.classification(classes, HeadRules.Pooling.MEAN)).build();
   }
 
-  private int print(TrainingBenchmark.Result result, PyTorchPeer.Step peerOrNull) {
+  private int print(TrainingBenchmark.Result result, PyTorchPeer pyTorch, PyTorchPeer.Step peerOrNull) {
     Map<String, Object> json = Json.fields(result);
     if (peerOrNull != null) {
+      json.put("peer", pyTorch.name());
       json.put("peerStepMillisMedian", peerOrNull.millis());
       json.put("peerProcessorMillisMean", peerOrNull.processorMillis());
       json.put("ratioToPeer", result.stepMillisMedian() / peerOrNull.millis());

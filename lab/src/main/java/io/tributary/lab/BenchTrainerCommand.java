@@ -1,5 +1,6 @@
 package io.tributary.lab;
 
+import io.tributary.lab.bench.Median;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.process.ProcessCommand;
@@ -55,6 +56,7 @@ final class BenchTrainerCommand extends Benchmark {
    * @param parameters of the model
    * @param taskMillis that the process takes over a task
    * @param tasks that were timed
+   * @param millis of each task
    * @param millisMedian of a task as the site sees it
    * @param millisMax of the slowest
    * @param overheadMedian what a task takes longer, as a share of its length
@@ -66,6 +68,7 @@ final class BenchTrainerCommand extends Benchmark {
       int parameters,
       int taskMillis,
       int tasks,
+      List<Double> millis,
       double millisMedian,
       double millisMax,
       double overheadMedian,
@@ -91,13 +94,14 @@ final class BenchTrainerCommand extends Benchmark {
       measured = measure(scratch.path());
     }
     double[] millis = measured.millis();
-    double median = median(millis);
+    double median = Median.of(millis);
     double most = DoubleStream.of(millis).max().orElseThrow();
     return print(
         new Result(
             parameters,
             taskMillis,
             tasks,
+ DoubleStream.of(millis).boxed().toList(),
             median,
             most,
             median / taskMillis - 1,
@@ -171,12 +175,6 @@ final class BenchTrainerCommand extends Benchmark {
         """,
         program.digest(),
         parameters);
-  }
-
-  private static double median(double[] millis) {
-    double[] sorted = millis.clone();
-    Arrays.sort(sorted);
-    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
   }
 
   private int print(Result result) {

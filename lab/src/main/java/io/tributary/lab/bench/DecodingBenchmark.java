@@ -1,5 +1,6 @@
 package io.tributary.lab.bench;
 
+import java.util.List;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.random.CounterRandom;
@@ -33,6 +34,7 @@ public final class DecodingBenchmark {
    * @param contextLength tokens it sees
    * @param threads threads used
    * @param tokens tokens generated in a round, the last of which fills the context
+   * @param cachedRates tokens a second in each round of the caching engine
    * @param cachedTokensPerSecond median round of the caching engine
    * @param cachedTokensPerSecondMin slowest round
    * @param cachedTokensPerSecondMax fastest round
@@ -46,6 +48,7 @@ public final class DecodingBenchmark {
       int contextLength,
       int threads,
       int tokens,
+      List<Double> cachedRates,
       double cachedTokensPerSecond,
       double cachedTokensPerSecondMin,
       double cachedTokensPerSecondMax,
@@ -97,18 +100,17 @@ public final class DecodingBenchmark {
         }
       }
       Arrays.sort(cachedRates);
-      Arrays.sort(uncachedRates);
-      Arrays.sort(prefills);
       return new Result(
           parameters.length,
           config.contextLength(),
           threads,
           tokens,
-          cachedRates[ROUNDS / 2],
+          Arrays.stream(cachedRates).boxed().toList(),
+ Median.of(cachedRates),
           cachedRates[0],
           cachedRates[ROUNDS - 1],
-          uncachedRates[ROUNDS / 2],
-          prefills[ROUNDS / 2],
+          Median.of(uncachedRates),
+          Median.of(prefills),
           cached.cacheBytes(),
           ResidentMemory.peakBytes());
     }

@@ -60,6 +60,7 @@ public final class FoldBenchmark {
    * @param mean on all cores
    * @param shareOneThread meanOneThread by bandwidth
    * @param share mean by bandwidth
+   * @param sharesOneThread of each pass
    */
   public record Memory(
       int threads,
@@ -68,7 +69,7 @@ public final class FoldBenchmark {
       double meanOneThread,
       double mean,
       double shareOneThread,
-      double share) {}
+      double share, List<Double> sharesOneThread) {}
 
   private FoldBenchmark() {}
 
@@ -95,9 +96,9 @@ public final class FoldBenchmark {
           rates[i][pass] = now[i];
         }
       }
-      double[] medians = Arrays.stream(rates).mapToDouble(FoldBenchmark::median).toArray();
+      double[] medians = Arrays.stream(rates).mapToDouble(Median::of).toArray();
       return new Memory(
-          threads, medians[0], medians[1], medians[2], medians[3], medians[4], medians[5]);
+          threads, medians[0], medians[1], medians[2], medians[3], medians[4], medians[5], Arrays.stream(rates[4]).boxed().toList());
     } finally {
       pool.shutdownNow();
     }
@@ -126,7 +127,7 @@ public final class FoldBenchmark {
     for (int i = 0; i < repeats; i++) {
       seconds[i] = fold(directory, rules, sites, parameters, noise);
     }
-    double median = median(seconds);
+    double median = Median.of(seconds);
     return new RuleRate(
         rules.name(), median, (double) sites * parameters * Float.BYTES / 1e6 / median);
   }
@@ -187,11 +188,5 @@ public final class FoldBenchmark {
         };
     byte[] name = ByteBuffer.allocate(Integer.BYTES).putInt(site).array();
     return new FoldInput(() -> reader, 1000 + site, Digest.sha256(name));
-  }
-
-  private static double median(double[] values) {
-    double[] sorted = values.clone();
-    Arrays.sort(sorted);
-    return sorted[sorted.length / 2];
   }
 }

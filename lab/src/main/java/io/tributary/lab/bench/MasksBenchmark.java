@@ -71,6 +71,8 @@ public final class MasksBenchmark {
   /**
    * One way to mask: a round's time, a site's upload and its time to mask, and the time to open and
    * fold.
+   * @param rounds seconds of each round
+   * @param openings seconds of each opening
    */
   public record Line(
       String masks,
@@ -78,7 +80,7 @@ public final class MasksBenchmark {
       Double roundSeconds,
       double siteBytes,
       double siteSeconds,
-      double openingSeconds) {}
+      double openingSeconds, List<Double> rounds, List<Double> openings) {}
 
   private final int clients;
   private final int dropped;
@@ -189,19 +191,16 @@ public final class MasksBenchmark {
     }
     List<RoundRecord> history = server.jobs().show(job.name()).join().status().history();
     RoundRecord last = history.get(history.size() - 1);
+    List<Double> seconds = all.stream().skip(skipped).map(each -> each[0]).toList();
+    List<Double> openings = all.stream().skip(skipped).map(each -> each[1]).toList();
     return new Line(
         job.masksUpdates() ? "ours" : "none",
         away,
-        median(all.stream().skip(skipped).mapToDouble(each -> each[0])),
+        Median.of(seconds),
         (double) last.bytesUp()
             / last.sites().stream().filter(site -> site.state().equals("folded")).count(),
         siteSeconds,
-        median(all.stream().skip(skipped).mapToDouble(each -> each[1])));
-  }
-
-  private static double median(DoubleStream values) {
-    double[] sorted = values.sorted().toArray();
-    return sorted[sorted.length / 2];
+        Median.of(openings), seconds, openings);
   }
 
   private double siteSeconds(JobSpec job) throws IOException {
@@ -237,7 +236,7 @@ public final class MasksBenchmark {
           OutputStream.nullOutputStream());
       seconds[i] = (System.nanoTime() - began) / 1e9;
     }
-    return median(Arrays.stream(seconds));
+    return Median.of(seconds);
   }
 
   /**
@@ -265,7 +264,7 @@ public final class MasksBenchmark {
       throw new IllegalStateException("the pairwise masks do not cancel");
     }
     return new Line(
-        "pairwise", away, null, (double) BYTES * values, median(Arrays.stream(seconds)), opening);
+        "pairwise", away, null, (double) BYTES * values, Median.of(seconds), opening, List.of(), List.of(opening));
   }
 
   /** Adds or removes a site's own mask, and those that it shares with some of its neighbours. */

@@ -1,5 +1,7 @@
 package io.tributary.lab.bench;
 
+import static io.tributary.common.config.UserErrorException.failed;
+
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
@@ -32,13 +34,28 @@ public final class PyTorchPeer {
           "/usr/lib/x86_64-linux-gnu/libtcmalloc_minimal.so.4",
           "/usr/lib/aarch64-linux-gnu/libtcmalloc_minimal.so.4");
 
+  /** Debian's OpenBLAS on OpenMP, which shares PyTorch's threads; used if it is installed. */
+  private static final List<String> OPENMP_BLAS =
+      List.of("/usr/lib/x86_64-linux-gnu/openblas-openmp", "/usr/lib/aarch64-linux-gnu/openblas-openmp");
+
+  /** Prints PyTorch's version, and which of the libraries that matter it has loaded. */
+  private static final String ASK_NAME =
+      """
+      import os, torch
+      loaded = open("/proc/self/maps").read() if os.path.exists("/proc/self/maps") else ""
+      libraries = [name for name in ("openblas-openmp", "openblas-pthread", "tcmalloc") if name in loaded]
+      print(", ".join(["PyTorch " + torch.__version__] + libraries))
+      """;
+
   /** What our launcher sets for our own process; the peer runs as it is meant to. */
   private static final List<String> OUR_SETTINGS = List.of("GOMP_SPINCOUNT", "MALLOC_ARENA_MAX");
 
+  private final String name;
   private final List<String> command;
   private final int threads;
 
-  private PyTorchPeer(List<String> command, int threads) {
+  private PyTorchPeer(String name, List<String> command, int threads) {
+    this.name = name;
     this.command = List.copyOf(command);
     this.threads = threads;
   }
@@ -53,7 +70,7 @@ public final class PyTorchPeer {
     String kind = kind(config);
     int classes = kind.equals(BERT) ? config.head().classes() : 0;
     return find(
-        Path.of(System.getProperty("tributary.lab"), "peers").resolve("pytorch_step.py"),
+        PYTHONS, "pytorch_step.py",
         Stream.concat(Stream.of(kind), words(config, batch, threads, steps, classes)),
         threads);
   }
@@ -69,21 +86,30 @@ public final class PyTorchPeer {
       throw failed("--peer decodes GPT-2's decoders (gpt-tiny, gpt-small), not this model");
     }
     return find(
-        Path.of(System.getProperty("tributary.lab"), "peers").resolve("pytorch_decode.py"),
+        PYTHONS, "pytorch_decode.py",
         words(config, tokens, threads),
         threads);
+  }
+
+  /**
+   * Finds a Python that has torch, for {@code bench cnn}.
+   *
+   * @param python null: the system's
+   */
+  public static PyTorchPeer findCnn(String python, int batch, int steps)
+      throws IOException, InterruptedException {
+    return find(python == null ? PYTHONS : List.of(python), "pytorch_cnn.py", Stream.of(batch, steps), 1);
+  }
+
+  /** Such as "PyTorch 1.13.0, openblas-openmp, tcmalloc". */
+  public String name() {
+    return name;
   }
 
   /** Runs NumPy's twin of {@code bench table} once, on one thread. */
   public static double numpyRowsPerSecond(String python, Object... words)
       throws IOException, InterruptedException {
-    Path script = Path.of(System.getProperty("tributary.lab"), "peers", "numpy_table.py");
-    return new PyTorchPeer(
-            Stream.concat(Stream.of(python, script), Stream.of(words))
-                .map(String::valueOf)
-                .toList(),
-            1)
-        .answer(1)[0];
+    return new PyTorchPeer("NumPy", command(python, "numpy_table.py", Stream.of(words)), 1).number();
   }
 
   /** The sizes of a model and some numbers more. */
@@ -99,21 +125,27 @@ public final class PyTorchPeer {
     return Stream.concat(sizes, Stream.of(more)).map(String::valueOf);
   }
 
-  private static PyTorchPeer find(Path script, Stream<String> words, int threads)
+  private static List<String> command(String python, String script, Stream<?> words) {
+    Path file = Path.of(System.getProperty("tributary.lab"), "peers", script);
+    return Stream.concat(Stream.of(python, file), words).map(String::valueOf).toList();
+  }
+
+  private static PyTorchPeer find(List<String> pythons, String script, Stream<?> words, int threads)
       throws IOException, InterruptedException {
-    for (String python : PYTHONS) {
-      if (Files.isExecutable(Path.of(python)) && hasTorch(python)) {
-        List<String> command = new ArrayList<>();
-        command.add(python);
-        command.add(script.toString());
-        words.forEach(command::add);
-        return new PyTorchPeer(command, threads);
+    for (String python : pythons) {
+      Ran asked = run(List.of("env", python, "-c", ASK_NAME), 1);
+      if (asked.exitCode == 0) {
+        if (threads > 1 && asked.lastLine.contains("openblas-pthread")) {
+          throw failed(
+              "PyTorch is no fair peer here, because the threads of its OpenBLAS compete with its own: apt-get install libopenblas0-openmp");
+        }
+        return new PyTorchPeer(asked.lastLine, command(python, script, words), threads);
       }
     }
     throw failed(
-        "--peer needs a python3 that can import torch (on Debian: apt-get install python3-torch);"
+        "the peer needs a python3 that can import torch (on Debian: apt-get install python3-torch);"
             + " looked at "
-            + String.join(", ", PYTHONS));
+            + String.join(", ", pythons));
   }
 
   /** Which of the script's two models this is. */
@@ -146,10 +178,6 @@ public final class PyTorchPeer {
             + " with --classes), not this model");
   }
 
-  private static boolean hasTorch(String python) throws IOException, InterruptedException {
-    return run(List.of(python, "-c", "import torch"), 1).exitCode == 0;
-  }
-
   /**
    * A training step's cost.
    *
@@ -169,8 +197,8 @@ public final class PyTorchPeer {
     return new Step(numbers[0], numbers[1]);
   }
 
-  /** Runs the script once: the median rate of {@code bench decode}. */
-  public double tokensPerSecond() throws IOException, InterruptedException {
+  /** Runs the script once: one that prints a single number. */
+  public double number() throws IOException, InterruptedException {
     return answer(1)[0];
   }
 
@@ -183,9 +211,9 @@ public final class PyTorchPeer {
         return numbers;
       }
     } catch (NumberFormatException e) {
-      throw failed("PyTorch failed: " + ran.lastLine);
+      throw failed(name + " failed: " + ran.lastLine);
     }
-    throw failed("PyTorch failed: " + ran.lastLine);
+    throw failed(name + " failed: " + ran.lastLine);
   }
 
   private record Ran(int exitCode, String lastLine) {}
@@ -201,6 +229,10 @@ public final class PyTorchPeer {
         .filter(library -> Files.isReadable(Path.of(library)))
         .findFirst()
         .ifPresent(library -> builder.environment().put("LD_PRELOAD", library));
+    OPENMP_BLAS.stream()
+        .filter(directory -> Files.isDirectory(Path.of(directory)))
+        .findFirst()
+        .ifPresent(directory -> builder.environment().merge("LD_LIBRARY_PATH", directory, (own, more) -> own + ":" + more));
     Process process = builder.start();
     try {
       if (!process.waitFor(LONGEST_MINUTES, TimeUnit.MINUTES)) {
@@ -214,7 +246,4 @@ public final class PyTorchPeer {
     }
   }
 
-  private static UserErrorException failed(String message) {
-    return new UserErrorException(UserErrorException.Kind.FAILED, message);
-  }
 }

@@ -1,5 +1,6 @@
 package io.tributary.lab.bench;
 
+import java.util.List;
 import com.sun.management.OperatingSystemMXBean;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
@@ -18,6 +19,10 @@ public final class TrainingBenchmark {
   /** First calls load natives and compile Java: they say nothing about a step. */
   private static final int WARM_UP_STEPS = 20;
 
+  /** A large model has warmed up after fewer steps: as many as the peer takes, and this time. */
+  private static final long WARM_UP_NANOS = 5_000_000_000L;
+
+  private static final int PEERS_WARM_UP_STEPS = 5;
   private static final int ROUNDS = 5;
 
   private static final OperatingSystemMXBean PROCESS =
@@ -41,6 +46,7 @@ public final class TrainingBenchmark {
    * @param contextLength tokens a sequence
    * @param threads threads used
    * @param steps steps timed
+   * @param stepMillis each of them
    * @param stepMillisMedian median time of a step
    * @param stepMillisMin fastest step
    * @param stepMillisMax slowest step
@@ -57,6 +63,7 @@ public final class TrainingBenchmark {
       int contextLength,
       int threads,
       int steps,
+      List<Double> stepMillis,
       double stepMillisMedian,
       double stepMillisMin,
       double stepMillisMax,
@@ -91,8 +98,12 @@ public final class TrainingBenchmark {
     try (BenchmarkSteps training = new BenchmarkSteps(config, batchSize, threads);
         MatrixProductBenchmark product = new MatrixProductBenchmark()) {
       parameterCount = training.parameterCount();
-      for (int i = 0; i < WARM_UP_STEPS; i++) {
+      long begun = System.nanoTime();
+      for (int i = 1; i <= WARM_UP_STEPS; i++) {
         training.step();
+        if (i >= PEERS_WARM_UP_STEPS && System.nanoTime() - begun > WARM_UP_NANOS) {
+          break;
+        }
       }
       peak = product.bestGflopsPerSecond();
       int done = 0;
@@ -108,13 +119,14 @@ public final class TrainingBenchmark {
       }
     }
     Arrays.sort(millis);
-    double median = median(millis);
+    double median = Median.of(millis);
     return new Result(
         parameterCount,
         batchSize,
         config.contextLength(),
         threads,
         steps,
+        Arrays.stream(millis).boxed().toList(),
         median,
         millis[0],
         millis[steps - 1],
@@ -123,12 +135,6 @@ public final class TrainingBenchmark {
         flopsPerStep(config, batchSize) / median / 1e6,
         peak,
         ResidentMemory.peakBytes());
-  }
-
-  private static double median(double[] values) {
-    double[] sorted = values.clone();
-    Arrays.sort(sorted);
-    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
   }
 
   /**

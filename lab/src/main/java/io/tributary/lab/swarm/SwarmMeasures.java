@@ -1,5 +1,6 @@
 package io.tributary.lab.swarm;
 
+import io.tributary.lab.bench.Median;
 import io.tributary.common.job.JobSpec;
 import io.tributary.lab.limits.MachineLimits;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ record SwarmMeasures(
     List<Double> cpuSeconds = cpuSeconds();
     MachineLimits limits = before.smaller(after);
     double ingest =
-        median(times.stream().map(round -> roundMegabytes / round.ingestSeconds()).toList());
+        Median.of(times.stream().map(round -> roundMegabytes / round.ingestSeconds()).toList());
     return new SwarmResult(
         clients,
         updateValues,
@@ -50,16 +51,16 @@ record SwarmMeasures(
         job.aggregation().name(),
         job.server().optimizer().name(),
         updateBytes,
-        median(roundSeconds),
+        Median.of(roundSeconds),
         roundSeconds,
         ingest,
         times.stream().map(RoundTimes::ingestSeconds).toList(),
-        roundMegabytes / median(roundSeconds),
-        median(
+        roundMegabytes / Median.of(roundSeconds),
+        Median.of(
             times.stream().map(round -> round.modelBytes / 1e6 / round.egressSeconds()).toList()),
         times.stream().map(RoundTimes::egressSeconds).toList(),
-        median(times.stream().map(RoundTimes::foldSeconds).toList()),
-        1e3 * median(cpuSeconds) / roundMegabytes,
+        Median.of(times.stream().map(RoundTimes::foldSeconds).toList()),
+        1e3 * Median.of(cpuSeconds) / roundMegabytes,
         cpuSeconds,
         cpuSecondsPerGigabyte(round -> round.firstOffer, round -> round.lastReceipt),
         cpuSecondsPerGigabyte(round -> round.lastReceipt, round -> round.firstEvaluationOffer),
@@ -91,18 +92,9 @@ record SwarmMeasures(
   private double cpuSecondsPerGigabyte(
       Function<RoundTimes, RoundTimes.Moment> from, Function<RoundTimes, RoundTimes.Moment> to) {
     double roundGigabytes = job.round().cohort() * job.updateBytes() / 1e9;
-    return median(
+    return Median.of(
         times.stream()
             .map(round -> from.apply(round).cpuSecondsUntil(to.apply(round)) / roundGigabytes)
             .toList());
-  }
-
-  /** The middle value, or the mean of the two in the middle. */
-  static double median(List<Double> values) {
-    List<Double> sorted = values.stream().sorted().toList();
-    int middle = sorted.size() / 2;
-    return sorted.size() % 2 == 1
-        ? sorted.get(middle)
-        : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
   }
 }

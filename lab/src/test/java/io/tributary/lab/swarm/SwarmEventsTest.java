@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import io.tributary.lab.bench.Median;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.wire.TaskId;
@@ -101,8 +102,8 @@ class SwarmEventsTest {
 
   @Test
   void medianIsTheMiddleOrBetweenTheTwoInTheMiddle() {
-    assertThat(SwarmMeasures.median(List.of(9.0, 1.0, 2.0))).isEqualTo(2);
-    assertThat(SwarmMeasures.median(List.of(9.0, 1.0, 2.0, 4.0))).isEqualTo(3);
+    assertThat(Median.of(List.of(9.0, 1.0, 2.0))).isEqualTo(2);
+    assertThat(Median.of(List.of(9.0, 1.0, 2.0, 4.0))).isEqualTo(3);
   }
 
   @Test

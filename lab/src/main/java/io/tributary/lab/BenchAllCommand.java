@@ -1,0 +1,292 @@
+package io.tributary.lab;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.ScratchDirectory;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bench all}: measures the claims of lab/claims.yaml, and writes docs/benchmarks.md. */
+@Command(
+    name = "all",
+    description = {
+      "Measure every claim of lab/claims.yaml, and print them as one table.",
+      "Each command runs as a process of its own. Keep the machine idle meanwhile."
+    },
+    footer = {
+      "",
+      "The exit code is 1 if a row was not measured. A missed bound does not change it.",
+      "",
+      "Examples:",
+      "  tributary bench all --report --hearts heart-disease --mnist mnist",
+      "  tributary bench all --report --only start,fold --repeats 5"
+    })
+final class BenchAllCommand extends Verb {
+  /** A command is ended when it has taken so many times its usual seconds. */
+  private static final int PATIENCE = 4;
+
+  private static final int INTERRUPTED = 130;
+  private static final int LONGEST_REASON = 200;
+  private static final String SIZES = "<([^|]*)\\|([^>]*)>";
+  private static final String MACHINE = "- Machine: ";
+  private static final String HEADS =
+      "| name | claim | command | median | spread (values) | peer or limit of the same run | wanted | holds | date |\n"
+          + "| --- ".repeat(9)
+          + "|";
+
+  @Option(names = "--report", description = "Write docs/benchmarks.md, after every command.")
+  private boolean report;
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "NAME",
+      description = "Measure only these. The report keeps its other rows, with their dates.")
+  private List<String> only = List.of();
+
+  @Option(names = "--repeats", description = "Runs of each command. Default: ${DEFAULT-VALUE}.")
+  private int repeats = 1;
+
+  @Option(
+      names = "--quick",
+      description = "Small sizes, to see that every row works. The figures prove nothing.")
+  private boolean quick;
+
+  @Option(names = "--hearts", paramLabel = "DIR", description = "UCI's four processed.*.data.")
+  private Path hearts;
+
+  @Option(names = "--mnist", paramLabel = "DIR", description = "MNIST's four *-ubyte.gz.")
+  private Path mnist;
+
+  @Option(names = "--checkout", hidden = true) // for tests
+  private Path checkout = Path.of(System.getProperty("tributary.lab", "lab"), "..");
+
+  private volatile boolean ending;
+
+  /** The file lab/claims.yaml. */
+  record Claims(List<Run> runs, String notes) {}
+
+  /** One command, and the claims that its output decides. */
+  record Run(String name, double seconds, String command, List<Claim> claims) {}
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Claims all = ConfigReader.readYaml(checkout.resolve("lab/claims.yaml"), Claims.class);
+    List<String> names = all.runs().stream().map(Run::name).toList();
+    only.forEach(name -> Benchmark.requireKnown("--only", name, names));
+    Usage.requireRange("--repeats", repeats, 1, 100);
+    Usage.require(!(quick && report), "--quick measures no claim: leave out --quick or --report");
+    Path page = checkout.resolve("docs/benchmarks.md");
+    String machine = MACHINE + machine();
+    List<String> rows = new ArrayList<>();
+    if (report && Files.exists(page)) {
+      rows.addAll(Files.readAllLines(page));
+      if (!rows.contains(machine)) {
+        Usage.require(
+            only.isEmpty() || rows.stream().noneMatch(line -> line.startsWith(MACHINE)),
+            "docs/benchmarks.md was measured on another machine or Java: leave out --only");
+        rows.clear();
+      }
+    }
+    String head = machine + "\n- The last run began on " + now() + ".";
+    List<Run> chosen =
+        all.runs().stream().filter(run -> only.isEmpty() || only.contains(run.name())).toList();
+    double left = repeats * chosen.stream().mapToDouble(Run::seconds).sum();
+    int exitCode = 0;
+    out().println(head + "\n\n" + HEADS);
+    for (Run run : chosen) {
+      LiveLine.show(
+          "%s, %s of %s, about %s min left"
+              .formatted(
+                  run.name(), chosen.indexOf(run) + 1, chosen.size(), (int) Math.ceil(left / 60)));
+      String date = now();
+      List<String> measured;
+      try {
+        List<JsonNode> answers = new ArrayList<>();
+        while (answers.size() < repeats) {
+          answers.add(answer(run));
+        }
+        measured = rows(run, date, claim -> claim.measured(answers));
+      } catch (UserErrorException e) {
+        measured = rows(run, date, claim -> claim.notMeasured(e.getMessage()));
+        exitCode = 1;
+      } catch (InterruptedException e) {
+        return INTERRUPTED; // the report keeps the rows that it had
+      }
+      measured.forEach(out()::println);
+      out().flush();
+      rows.removeAll(rowsOf(run, rows));
+      rows.addAll(measured);
+      if (report) {
+        DurableFiles.write(page, page(all, head, rows).getBytes(StandardCharsets.UTF_8));
+      }
+      left -= repeats * run.seconds();
+    }
+    return exitCode;
+  }
+
+  private String page(Claims all, String head, List<String> rows) {
+    List<String> table = new ArrayList<>();
+    for (Run run : all.runs()) {
+      List<String> own = rowsOf(run, rows);
+      table.addAll(own.isEmpty() ? rows(run, "-", claim -> claim.notMeasured("not run")) : own);
+    }
+    return String.join(
+        "\n\n",
+        "# Benchmarks",
+        "`./tributary bench all --report` writes this page from [lab/claims.yaml](../lab/claims.yaml). Do not edit it by hand.",
+        head,
+        HEADS + "\n" + String.join("\n", table),
+        all.notes());
+  }
+
+  private static List<String> rowsOf(Run run, List<String> rows) {
+    return rows.stream().filter(row -> row.startsWith("| " + run.name() + " |")).toList();
+  }
+
+  private List<String> rows(Run run, String date, Function<Claim, List<String>> figures) {
+    List<String> rows = new ArrayList<>();
+    for (Claim claim : run.claims()) {
+      String command = rows.isEmpty() ? "`" + command(run) + "`" : "the same run";
+      List<String> cells = new ArrayList<>(List.of(run.name(), claim.claim(), command));
+      cells.addAll(figures.apply(claim));
+      cells.add(date);
+      cells.replaceAll(cell -> cell.replace("|", "\\|"));
+      rows.add("| " + String.join(" | ", cells) + " |");
+    }
+    return rows;
+  }
+
+  private String command(Run run) {
+    return run.command().replaceAll(SIZES, quick ? "$2" : "$1");
+  }
+
+  /** Runs the command once. If it prints several objects, the answer is the list of them. */
+  private JsonNode answer(Run run) throws IOException, InterruptedException {
+    try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {
+      Path printed = scratch.path().resolve("printed");
+      Path errors = scratch.path().resolve("errors");
+      ProcessBuilder builder =
+          new ProcessBuilder("sh", "-c", command(run))
+              .directory(checkout.toFile())
+              .redirectOutput(printed.toFile())
+              .redirectError(errors.toFile());
+      Map<String, String> variables = builder.environment();
+      variables.put("OUT", scratch.path().resolve("out").toString());
+      if (run.command().contains("$HEARTS")) {
+        variables.put("HEARTS", copy("hearts", hearts, "processed.*.data", scratch.path()));
+      }
+      if (run.command().contains("$MNIST")) {
+        variables.put("MNIST", copy("mnist", mnist, "*-ubyte.gz", scratch.path()));
+      }
+      Process process = builder.start();
+      scratch.endFirst(
+          () -> {
+            ending = true;
+            end(process);
+          });
+      long limit = (long) Math.ceil(PATIENCE * run.seconds());
+      if (!process.waitFor(limit, TimeUnit.SECONDS)) {
+        end(process);
+        throw UserErrorException.failed("the command did not end within " + limit + " s");
+      }
+      if (ending || process.exitValue() == INTERRUPTED) {
+        throw new InterruptedException();
+      }
+      if (process.exitValue() != 0) {
+        List<String> lines = lines(errors);
+        lines.forEach(err()::println);
+        String last = lines.isEmpty() ? "" : ": " + lines.get(lines.size() - 1);
+        throw UserErrorException.failed(
+            "exit code "
+                + process.exitValue()
+                + last.substring(0, Math.min(last.length(), LONGEST_REASON)));
+      }
+      List<String> objects = lines(printed).stream().filter(line -> line.startsWith("{")).toList();
+      return new ObjectMapper().readTree(objects.size() == 1 ? objects.get(0) : objects.toString());
+    } catch (JsonProcessingException e) {
+      throw UserErrorException.failed("the command printed broken JSON", e);
+    }
+  }
+
+  /** A directory with just these files: a simulation takes every file for a site. */
+  private static String copy(String name, Path from, String glob, Path scratch) throws IOException {
+    Usage.require(
+        from != null && Files.isDirectory(from), "it needs --" + name + " DIR with " + glob);
+    Path to = Files.createDirectory(scratch.resolve(name));
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(from, glob)) {
+      for (Path file : files) {
+        Files.copy(file, to.resolve(file.getFileName()));
+      }
+    }
+    return to.toString();
+  }
+
+  /** Ends a process with all that it started. They get a moment to delete their files. */
+  private static void end(Process process) {
+    List<ProcessHandle> all =
+        Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
+    all.forEach(ProcessHandle::destroy);
+    CompletableFuture.allOf(
+            all.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new))
+        .completeOnTimeout(null, 5, TimeUnit.SECONDS)
+        .join();
+    all.forEach(ProcessHandle::destroyForcibly);
+  }
+
+  private static List<String> lines(Path file) throws IOException {
+    String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    return text.lines().filter(line -> !line.isBlank()).toList();
+  }
+
+  private static String machine() throws IOException {
+    Path about = Path.of("/proc/cpuinfo");
+    List<String> lines = Files.isReadable(about) ? lines(about) : List.of();
+    String processor =
+        lines.stream()
+            .filter(line -> line.startsWith("model name"))
+            .map(line -> line.replaceFirst(".*?: ", ""))
+            .findFirst()
+            .orElse(System.getProperty("os.arch"));
+    String all = String.join(" ", lines);
+    return "%s%s, %s cores, %s, %s %s."
+        .formatted(
+            processor,
+            all.contains("avx512f") ? " with AVX-512" : all.contains("avx2") ? " with AVX2" : "",
+            Runtime.getRuntime().availableProcessors(),
+            System.getProperty("os.name"),
+            System.getProperty("java.vm.name"),
+            System.getProperty("java.version"));
+  }
+
+  private static String now() {
+    return String.format(
+        Locale.ROOT,
+        "%s, load %.1f",
+        LocalDate.now(ZoneOffset.UTC),
+        ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+  }
+}

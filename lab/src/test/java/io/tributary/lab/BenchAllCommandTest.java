@@ -1,0 +1,138 @@
+package io.tributary.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.common.config.ConfigReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The table's logic, on commands that only print a file. */
+class BenchAllCommandTest {
+  @TempDir Path checkout;
+  private Path page;
+
+  @BeforeEach
+  void makeCheckout() throws IOException {
+    page = Files.createDirectory(checkout.resolve("docs")).resolve("benchmarks.md");
+    Files.writeString(
+        checkout.resolve("a.json"), "text\n{\"ours\": [9, 2, 4], \"peer\": 2, \"who\": \"P\"}\n");
+    Files.writeString(checkout.resolve("b.json"), "{\"x\": 1}\n{\"x\": 2.0001}\n");
+    claims("cat b.json");
+  }
+
+  private void claims(String second) throws IOException {
+    Files.writeString(
+        Files.createDirectories(checkout.resolve("lab")).resolve("claims.yaml"),
+        """
+        runs:
+          - name: a
+            seconds: 60
+            command: cat <a|none>.json
+            claims:
+              - {claim: fast, value: ours / peer, unit: x, at-most: 2, beside: "{who}: {peer * 10}"}
+              - {claim: much, value: ours - 1 / (peer + 1), at-least: 1.5}
+          - name: b
+            seconds: %s
+            command: %s
+            claims: [{claim: flat, value: 1.x - 0.x, at-most: 1}]
+        notes: Notes.
+        """
+            .formatted(second.contains("sleep") ? 0.1 : 60, second));
+  }
+
+  private String all(int exitCode, String options) {
+    StringWriter out = new StringWriter();
+    PrintWriter printed = new PrintWriter(out);
+    String[] words = ("bench all " + options + " --checkout " + checkout).split(" +", -1);
+    assertThat(LabMain.commandLine().setOut(printed).setErr(printed).execute(words))
+        .as(out::toString)
+        .isEqualTo(exitCode);
+    return out.toString();
+  }
+
+  @Test
+  void theMedianIsComparedWithTheBoundAndOnlyAReportIsWritten() {
+    assertThat(all(0, ""))
+        .contains("| a | fast | `cat a.json` | 2 x | 1 to 4.5 (3) | P: 20 | at most 2 x | yes | 2")
+        .contains("| 1 | 0.333 to 2.67 (3) | - | at least 1.5 | **no** |")
+        .contains("| 1.0001 | one run | - | at most 1 | **no** |");
+    assertThat(all(0, "--repeats 2")).contains("| 2 x | 1 to 4.5 (6) |");
+    assertThat(all(1, "--quick")).contains("`cat none.json` | not measured");
+    assertThat(all(2, "--quick --report")).contains("leave out --quick or --report");
+    assertThat(all(2, "--only c")).contains("--only is c but must be one of a, b");
+    assertThat(page).doesNotExist();
+  }
+
+  @Test
+  void aRowThatFailsLosesItsFigureAndSaysWhy() throws IOException {
+    String[][] failures = {
+      {"cat b.json; echo no peer >&2; exit 3", "exit code 3: no peer"},
+      {"cat a.json", "the command printed no number at 1.x"},
+      {"echo '{'", "the command printed broken JSON"},
+      {"ls $HEARTS", "it needs --hearts DIR with processed.*.data"},
+      {"cat b.json; exec sleep 600", "the command did not end within 1 s"},
+    };
+    for (String[] failure : failures) {
+      claims("cat b.json");
+      all(0, "--report");
+      claims(failure[0]);
+      all(1, "--report");
+      assertThat(page)
+          .content()
+          .contains("| not measured: " + failure[1] + " | - | - | at most 1 | - |", "| 2 x |")
+          .doesNotContain("1.0001");
+    }
+    assertThat(ProcessHandle.current().descendants())
+        .noneMatch(process -> process.info().commandLine().orElse("").endsWith("sleep 600"));
+  }
+
+  @Test
+  void onlyReplacesItsOwnRowsAndNeverMixesMachines() throws IOException {
+    all(0, "--report --only a");
+    assertThat(page).content().contains("| b | flat | `cat b.json` | not measured: not run |");
+    Files.writeString(page, Files.readString(page).replaceAll("\\d{4}-\\d\\d-\\d\\d", "1999-01-01"));
+    List<String> before = rowsOf("a");
+
+    all(0, "--report --only b");
+
+    assertThat(rowsOf("a")).hasSize(2).isEqualTo(before);
+    assertThat(rowsOf("b")).singleElement().asString().contains("1.0001").doesNotContain("1999-");
+    Files.writeString(page, Files.readString(page).replace("Machine: ", "Machine: other "));
+    assertThat(all(2, "--report --only b")).contains("another machine");
+  }
+
+  @Test
+  void anInterruptedRunKeepsWhatItHasMeasuredAndWhatItHasNotReached() throws IOException {
+    all(0, "--report");
+    List<String> before = rowsOf("b");
+    Files.writeString(checkout.resolve("a.json"), "{\"ours\": 14, \"peer\": 2, \"who\": \"P\"}");
+    claims("exit 130");
+
+    all(130, "--report");
+
+    assertThat(rowsOf("a").get(0)).contains("| 7 x |");
+    assertThat(rowsOf("b")).isEqualTo(before);
+  }
+
+  @Test
+  void thePageHasEveryClaim() throws IOException {
+    String text = Files.readString(Path.of("..", "docs", "benchmarks.md"));
+    for (BenchAllCommand.Run run :
+        ConfigReader.readYaml(Path.of("claims.yaml"), BenchAllCommand.Claims.class).runs()) {
+      run.claims()
+          .forEach(claim -> assertThat(text).contains("| " + run.name() + " | " + claim.claim()));
+    }
+  }
+
+  private List<String> rowsOf(String name) throws IOException {
+    return Files.readAllLines(page).stream().filter(row -> row.startsWith("| " + name)).toList();
+  }
+}
