@@ -1,17 +1,15 @@
 package io.tributary.lab;
 
-import io.tributary.lab.bench.PyTorchPeer;
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -73,7 +71,13 @@ final class BenchCnnCommand extends Benchmark {
           for (int pair = 0; pair < PAIRS; pair++) {
             double ours = result.ourMillis().get(pair);
             double theirs = result.peerMillis().get(pair);
-            out.printf(Locale.ROOT, "%.1f ms a step, %s %.1f: %.2f times%n", ours, peer.name(), theirs, ours / theirs);
+            out.printf(
+                Locale.ROOT,
+                "%.1f ms a step, %s %.1f: %.2f times%n",
+                ours,
+                peer.name(),
+                theirs,
+                ours / theirs);
           }
         });
   }

@@ -1,7 +1,5 @@
 package io.tributary.lab;
 
-import java.util.Map;
-import io.tributary.lab.bench.Median;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -17,13 +15,14 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.lab.bench.Median;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -86,7 +85,7 @@ final class BenchPrivateCommand extends Benchmark {
           Map.of("models", prices),
           out ->
               prices.forEach(
- price ->
+                  price ->
                       out.printf(
                           Locale.ROOT,
                           "%-24s %,9d values: a private step takes %5.2f times the %,.0f"

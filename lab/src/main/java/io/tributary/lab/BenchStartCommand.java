@@ -1,11 +1,9 @@
 package io.tributary.lab;
 
-import io.tributary.lab.bench.Median;
 import io.tributary.cli.Distribution;
-import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
-import io.tributary.cli.Verb;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.lab.bench.Median;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code bench start}. */
@@ -45,7 +42,8 @@ final class BenchStartCommand extends Benchmark {
    * @param medianMillis by distribution, this one first
    * @param ratio of the first to the second; null when there is none
    */
-  private record Result(String command, List<Double> millis, Map<String, Double> medianMillis, Double ratio) {}
+  private record Result(
+      String command, List<Double> millis, Map<String, Double> medianMillis, Double ratio) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {

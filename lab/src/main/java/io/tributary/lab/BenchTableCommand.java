@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-import io.tributary.lab.bench.Median;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -13,6 +12,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.lab.bench.Median;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.training.ResidentMemory;
 import java.io.IOException;
@@ -20,7 +20,6 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -31,8 +30,10 @@ import picocli.CommandLine.Option;
 /** {@code bench table}. */
 @Command(
     name = "table",
-    description = {"Train on a large CSV file as a site does, by turns with NumPy on one thread.",
-    "Ours converts and scales each row as it reads it. NumPy's rows are ready."},
+    description = {
+      "Train on a large CSV file as a site does, by turns with NumPy on one thread.",
+      "Ours converts and scales each row as it reads it. NumPy's rows are ready."
+    },
     footer = {"", "Example, where python3-numpy is installed:", "  tributary bench table"})
 final class BenchTableCommand extends Benchmark {
   private static final int COLUMNS = 50;
@@ -48,7 +49,12 @@ final class BenchTableCommand extends Benchmark {
 
   /** The median rates of one model, and ours by NumPy's in each pair. */
   private record Rate(
-      String model, String optimizer, int batch, double rowsPerSecond, double numpyRowsPerSecond, List<Double> ratiosToNumpy) {}
+      String model,
+      String optimizer,
+      int batch,
+      double rowsPerSecond,
+      double numpyRowsPerSecond,
+      List<Double> ratiosToNumpy) {}
 
   private record Result(double readSeconds, List<Rate> rates, long peakResidentBytes) {}
 
@@ -81,7 +87,7 @@ final class BenchTableCommand extends Benchmark {
                 seconds,
                 result.peakResidentBytes() / 1e6);
             rates.forEach(
- rate ->
+                rate ->
                     out.printf(
                         Locale.ROOT,
                         "%-20s %-6s batch %2d: %,10.0f rows/s, %.2f times NumPy's (higher is"
@@ -136,9 +142,11 @@ final class BenchTableCommand extends Benchmark {
       long start = System.nanoTime();
       var unused = trainer.train(task, shown.task(model + ", pair " + pair + ", step"));
       ours.add(1e9 * steps * batch / (System.nanoTime() - start));
-      numpy.add(PyTorchPeer.numpyRowsPerSecond(python, rows, COLUMNS, hidden, batch, steps, optimizer));
+      numpy.add(
+          PyTorchPeer.numpyRowsPerSecond(python, rows, COLUMNS, hidden, batch, steps, optimizer));
     }
-    List<Double> ratios = IntStream.range(0, pairs).mapToObj(i -> ours.get(i) / numpy.get(i)).toList();
+    List<Double> ratios =
+        IntStream.range(0, pairs).mapToObj(i -> ours.get(i) / numpy.get(i)).toList();
     return new Rate(model, optimizer, batch, Median.of(ours), Median.of(numpy), ratios);
   }
 }

@@ -15,8 +15,10 @@ import picocli.CommandLine.Option;
 /** {@code bench train}. */
 @Command(
     name = "train",
-    description = {"Time a training step beside the matrix-product peak of the same run.",
-    "A step is forward, backward, clipping and AdamW."},
+    description = {
+      "Time a training step beside the matrix-product peak of the same run.",
+      "A step is forward, backward, clipping and AdamW."
+    },
     footer = {
       "",
       "Example, beside PyTorch where python3-torch is installed:",
@@ -73,7 +75,8 @@ final class BenchTrainCommand extends Benchmark {
         : config.edit().head(HeadRules.classification(classes, HeadRules.Pooling.MEAN)).build();
   }
 
-  private int print(TrainingBenchmark.Result result, PyTorchPeer pyTorch, PyTorchPeer.Step peerOrNull) {
+  private int print(
+      TrainingBenchmark.Result result, PyTorchPeer pyTorch, PyTorchPeer.Step peerOrNull) {
     Map<String, Object> json = Json.fields(result);
     if (peerOrNull != null) {
       json.put("peer", pyTorch.name());

@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-import io.tributary.lab.bench.Median;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.process.ProcessCommand;
@@ -11,12 +10,12 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.lab.bench.Median;
 import io.tributary.lab.bench.TrainerBenchmarkChild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -101,7 +100,7 @@ final class BenchTrainerCommand extends Benchmark {
             parameters,
             taskMillis,
             tasks,
- DoubleStream.of(millis).boxed().toList(),
+            DoubleStream.of(millis).boxed().toList(),
             median,
             most,
             median / taskMillis - 1,

@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** A row of docs/benchmarks.md. The head of lab/claims.yaml explains the keys. */
-record Claim(String claim, String value, String unit, String beside, Double atMost, Double atLeast) {
+record Claim(
+    String claim, String value, String unit, String beside, Double atMost, Double atLeast) {
   private static final Pattern FORMULA = Pattern.compile("\\{(.+?)}");
 
   /**
@@ -26,8 +27,7 @@ record Claim(String claim, String value, String unit, String beside, Double atMo
   List<String> measured(List<JsonNode> answers) {
     List<Double> values = values(value, answers);
     double median = Median.of(values);
-    boolean holds =
-        (atMost == null || median <= atMost) && (atLeast == null || median >= atLeast);
+    boolean holds = (atMost == null || median <= atMost) && (atLeast == null || median >= atLeast);
     // As many digits as it takes to tell a figure from its bound.
     int digits = 3;
     Double bound = atMost != null ? atMost : atLeast;

@@ -8,7 +8,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,7 +97,8 @@ class BenchAllCommandTest {
   void onlyReplacesItsOwnRowsAndNeverMixesMachines() throws IOException {
     all(0, "--report --only a");
     assertThat(page).content().contains("| b | flat | `cat b.json` | not measured: not run |");
-    Files.writeString(page, Files.readString(page).replaceAll("\\d{4}-\\d\\d-\\d\\d", "1999-01-01"));
+    Files.writeString(
+        page, Files.readString(page).replaceAll("\\d{4}-\\d\\d-\\d\\d", "1999-01-01"));
     List<String> before = rowsOf("a");
 
     all(0, "--report --only b");

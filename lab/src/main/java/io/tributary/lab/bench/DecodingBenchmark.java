@@ -1,6 +1,5 @@
 package io.tributary.lab.bench;
 
-import java.util.List;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.random.CounterRandom;
@@ -10,6 +9,7 @@ import io.tributary.training.decode.TokenSampler;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodingEngine;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Times greedy decoding of one sequence at the end of a full context, cached and uncached by turns,
@@ -106,7 +106,7 @@ public final class DecodingBenchmark {
           threads,
           tokens,
           Arrays.stream(cachedRates).boxed().toList(),
- Median.of(cachedRates),
+          Median.of(cachedRates),
           cachedRates[0],
           cachedRates[ROUNDS - 1],
           Median.of(uncachedRates),

@@ -69,7 +69,8 @@ public final class FoldBenchmark {
       double meanOneThread,
       double mean,
       double shareOneThread,
-      double share, List<Double> sharesOneThread) {}
+      double share,
+      List<Double> sharesOneThread) {}
 
   private FoldBenchmark() {}
 
@@ -98,7 +99,14 @@ public final class FoldBenchmark {
       }
       double[] medians = Arrays.stream(rates).mapToDouble(Median::of).toArray();
       return new Memory(
-          threads, medians[0], medians[1], medians[2], medians[3], medians[4], medians[5], Arrays.stream(rates[4]).boxed().toList());
+          threads,
+          medians[0],
+          medians[1],
+          medians[2],
+          medians[3],
+          medians[4],
+          medians[5],
+          Arrays.stream(rates[4]).boxed().toList());
     } finally {
       pool.shutdownNow();
     }

@@ -49,7 +49,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
-import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.crypto.Cipher;
@@ -71,6 +70,7 @@ public final class MasksBenchmark {
   /**
    * One way to mask: a round's time, a site's upload and its time to mask, and the time to open and
    * fold.
+   *
    * @param rounds seconds of each round
    * @param openings seconds of each opening
    */
@@ -80,7 +80,9 @@ public final class MasksBenchmark {
       Double roundSeconds,
       double siteBytes,
       double siteSeconds,
-      double openingSeconds, List<Double> rounds, List<Double> openings) {}
+      double openingSeconds,
+      List<Double> rounds,
+      List<Double> openings) {}
 
   private final int clients;
   private final int dropped;
@@ -200,7 +202,9 @@ public final class MasksBenchmark {
         (double) last.bytesUp()
             / last.sites().stream().filter(site -> site.state().equals("folded")).count(),
         siteSeconds,
-        Median.of(openings), seconds, openings);
+        Median.of(openings),
+        seconds,
+        openings);
   }
 
   private double siteSeconds(JobSpec job) throws IOException {
@@ -264,7 +268,14 @@ public final class MasksBenchmark {
       throw new IllegalStateException("the pairwise masks do not cancel");
     }
     return new Line(
-        "pairwise", away, null, (double) BYTES * values, Median.of(seconds), opening, List.of(), List.of(opening));
+        "pairwise",
+        away,
+        null,
+        (double) BYTES * values,
+        Median.of(seconds),
+        opening,
+        List.of(),
+        List.of(opening));
   }
 
   /** Adds or removes a site's own mask, and those that it shares with some of its neighbours. */

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -36,7 +35,9 @@ public final class PyTorchPeer {
 
   /** Debian's OpenBLAS on OpenMP, which shares PyTorch's threads; used if it is installed. */
   private static final List<String> OPENMP_BLAS =
-      List.of("/usr/lib/x86_64-linux-gnu/openblas-openmp", "/usr/lib/aarch64-linux-gnu/openblas-openmp");
+      List.of(
+          "/usr/lib/x86_64-linux-gnu/openblas-openmp",
+          "/usr/lib/aarch64-linux-gnu/openblas-openmp");
 
   /** Prints PyTorch's version, and which of the libraries that matter it has loaded. */
   private static final String ASK_NAME =
@@ -70,7 +71,8 @@ public final class PyTorchPeer {
     String kind = kind(config);
     int classes = kind.equals(BERT) ? config.head().classes() : 0;
     return find(
-        PYTHONS, "pytorch_step.py",
+        PYTHONS,
+        "pytorch_step.py",
         Stream.concat(Stream.of(kind), words(config, batch, threads, steps, classes)),
         threads);
   }
@@ -85,10 +87,7 @@ public final class PyTorchPeer {
     if (!kind(config).equals(GPT)) {
       throw failed("--peer decodes GPT-2's decoders (gpt-tiny, gpt-small), not this model");
     }
-    return find(
-        PYTHONS, "pytorch_decode.py",
-        words(config, tokens, threads),
-        threads);
+    return find(PYTHONS, "pytorch_decode.py", words(config, tokens, threads), threads);
   }
 
   /**
@@ -98,7 +97,8 @@ public final class PyTorchPeer {
    */
   public static PyTorchPeer findCnn(String python, int batch, int steps)
       throws IOException, InterruptedException {
-    return find(python == null ? PYTHONS : List.of(python), "pytorch_cnn.py", Stream.of(batch, steps), 1);
+    return find(
+        python == null ? PYTHONS : List.of(python), "pytorch_cnn.py", Stream.of(batch, steps), 1);
   }
 
   /** Such as "PyTorch 1.13.0, openblas-openmp, tcmalloc". */
@@ -109,7 +109,8 @@ public final class PyTorchPeer {
   /** Runs NumPy's twin of {@code bench table} once, on one thread. */
   public static double numpyRowsPerSecond(String python, Object... words)
       throws IOException, InterruptedException {
-    return new PyTorchPeer("NumPy", command(python, "numpy_table.py", Stream.of(words)), 1).number();
+    return new PyTorchPeer("NumPy", command(python, "numpy_table.py", Stream.of(words)), 1)
+        .number();
   }
 
   /** The sizes of a model and some numbers more. */
@@ -232,7 +233,11 @@ public final class PyTorchPeer {
     OPENMP_BLAS.stream()
         .filter(directory -> Files.isDirectory(Path.of(directory)))
         .findFirst()
-        .ifPresent(directory -> builder.environment().merge("LD_LIBRARY_PATH", directory, (own, more) -> own + ":" + more));
+        .ifPresent(
+            directory ->
+                builder
+                    .environment()
+                    .merge("LD_LIBRARY_PATH", directory, (own, more) -> own + ":" + more));
     Process process = builder.start();
     try {
       if (!process.waitFor(LONGEST_MINUTES, TimeUnit.MINUTES)) {
@@ -245,5 +250,4 @@ public final class PyTorchPeer {
       Files.deleteIfExists(output);
     }
   }
-
 }

@@ -1,6 +1,5 @@
 package io.tributary.lab.bench;
 
-import java.util.List;
 import com.sun.management.OperatingSystemMXBean;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
@@ -8,6 +7,7 @@ import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.ResidentMemory;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 
 /**

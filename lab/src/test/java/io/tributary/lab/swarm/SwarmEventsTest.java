@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.tributary.lab.bench.Median;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.lab.bench.Median;
 import io.tributary.lab.limits.MachineLimits;
 import java.util.List;
 import org.junit.jupiter.api.Test;
