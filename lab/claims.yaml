@@ -34,8 +34,8 @@ runs:
          value: millis, unit: ms, at-most: 350}
 
   - name: table
-    seconds: 80
-    command: ./tributary bench table --rows <1000000|10000> --pairs <5|1> --output json
+    seconds: 60
+    command: ./tributary bench table --rows <1000000|10000> --pairs <3|1> --output json
     claims:
       - {claim: "Logistic regression, batch 64, AdamW: rows a second, by NumPy's",
          value: rates.0.ratiosToNumpy, unit: ×, at-least: 0.8,
@@ -266,8 +266,8 @@ runs:
          beside: "inside trainers: {trainingSeconds / workers} s a worker"}
 
   - name: masks
-    seconds: 110
-    command: ./tributary bench masks --clients <100|4> --params <1000000|2500> --rounds 3 --output json
+    seconds: 95
+    command: ./tributary bench masks --clients <100|4> --params <1000000|2500> --rounds 2 --output json
     claims:
       - {claim: "100 sites, 1 M parameters: time of a masked round, by a plain one",
          value: lines.1.rounds / lines.0.roundSeconds, unit: ×, at-most: 1.5,

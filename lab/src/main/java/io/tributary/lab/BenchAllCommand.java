@@ -118,10 +118,7 @@ final class BenchAllCommand extends Verb {
     int exitCode = 0;
     out().println(head + "\n\n" + HEADS);
     for (Run run : chosen) {
-      LiveLine.show(
-          "%s, %s of %s, about %s min left"
-              .formatted(
-                  run.name(), chosen.indexOf(run) + 1, chosen.size(), (int) Math.ceil(left / 60)));
+      LiveLine.show((int) Math.ceil(left / 60) + " min left: " + run.name());
       String date = now();
       List<String> measured;
       try {
