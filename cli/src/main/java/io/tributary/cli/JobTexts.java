@@ -15,6 +15,8 @@ import java.util.Objects;
 
 /** Jobs as {@code tributary job} prints them for people. */
 final class JobTexts {
+  private static final int MOST_DROPPED = 5;
+
   private JobTexts() {}
 
   /** One job in a line. */
@@ -52,6 +54,17 @@ final class JobTexts {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
     status(out, details.status(), job.modelDigest());
+  }
+
+  /** The sites that an attempt lost, with their reasons. */
+  private static void dropped(PrintWriter out, RoundRecord record) {
+    var dropped = record.sites().stream().filter(site -> site.state().equals("dropped")).toList();
+    dropped.stream()
+        .limit(MOST_DROPPED)
+        .forEach(site -> out.printf("      %s dropped: %s%n", site.site(), site.reason()));
+    if (dropped.size() > MOST_DROPPED) {
+      out.printf(Locale.ROOT, "      and %d more: see --output json%n", dropped.size() - MOST_DROPPED);
+    }
   }
 
   /** A job's rounds, sites and losses. */
@@ -108,6 +121,7 @@ final class JobTexts {
           loss == null ? "-" : String.format(Locale.ROOT, "%.3f", loss),
           record.heldOut() == null ? "-" : answered(record.heldOut()),
           record.modelDigest() == null ? "-" : record.modelDigest());
+      dropped(out, record);
       if (loss == null && record.heldOut() != null) {
         out.printf("      %s%n", record.heldOut().whyNoLoss());
         if (status.rounds() == 0) {

@@ -264,6 +264,7 @@ class GovernanceTest extends ExampleFederation {
   void nothingLeavesASiteWhoseAuditCannotBeWritten() throws Exception {
     start("north");
     await("audit show --config ~north.yaml", "connected");
+    await("audit show --config ~coordinator.yaml", "software=tributary-client/");
     Files.delete(directory.resolve("north-home/audit/lock"));
     Files.createDirectory(directory.resolve("north-home/audit/lock"));
     change("job.yaml", "cohort: 2", "cohort: 1");

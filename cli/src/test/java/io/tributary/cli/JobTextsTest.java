@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class JobTextsTest {
   @Test
-  void aRoundWithoutLossSaysWhy() {
+  void aRoundSaysWhyItHasNoLossAndWhyASiteWasDropped() {
     RoundRecord.HeldOut none =
         new RoundRecord.HeldOut(null, 300, 100, "no loss: 1 of 4 sites", List.of());
     RoundRecord round =
@@ -23,7 +23,7 @@ class JobTextsTest {
             "",
             "",
             List.of(),
-            List.of(),
+            List.of(new RoundRecord.Site("b", "dropped", "not back", 1, 0, null, null, null)),
             "aa",
             "bb",
             none,
@@ -51,6 +51,6 @@ class JobTextsTest {
             null);
     StringWriter text = new StringWriter();
     JobTexts.status(new PrintWriter(text, true), status);
-    assertThat(text.toString()).contains("no loss: 1 of 4 sites");
+    assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");
   }
 }

@@ -540,8 +540,7 @@ final class ClientTasks {
         refusalByBudget = e.getMessage();
       }
     } catch (IOException | UncheckedIOException e) {
-      LOG.error("task={} cannot store the model", task.id, e);
-      refuse(task, "this site cannot store the model");
+      cannotStore(task, e);
     }
   }
 
@@ -574,11 +573,15 @@ final class ClientTasks {
 
   private void modelFailed(ClientTask task, IOException cause) {
     if (task == current && task.state instanceof State.Receiving receives) {
-      LOG.error("task={} cannot store the model", task.id, cause);
       closeQuietly(task, receives.download());
-      refuse(task, "this site cannot store the model");
+      cannotStore(task, cause);
       tell(task);
     }
+  }
+
+  private void cannotStore(ClientTask task, Exception cause) {
+    LOG.error("task={} cannot store the model ({}): {}", task.id, OneLine.of(cause), TaskRunner.MEND_DISK);
+    refuse(task, "this site cannot store the model");
   }
 
   // ---- its work ----
@@ -796,7 +799,7 @@ final class ClientTasks {
           RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR,
           "the receipt of task " + id + " is not valid: " + e.getMessage());
     } catch (IOException e) {
-      LOG.error("task={} cannot keep its receipt: make room, check permissions", id, e);
+      LOG.error("task={} cannot keep its receipt ({}): make room, check permissions", id, OneLine.of(e));
       hangUp(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "this site cannot keep the receipt now");
     }
     return false;

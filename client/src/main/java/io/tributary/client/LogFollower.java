@@ -10,6 +10,7 @@ import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import io.tributary.common.config.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,7 +108,7 @@ final class LogFollower {
       askForMore(run, progress, connection);
     } catch (IOException e) {
       // Training goes on: the entries are asked for again on the next connection.
-      LOG.error("run={} cannot keep the transparency log: make room, check permissions", run, e);
+      LOG.error("run={} cannot keep the transparency log ({}): make room, check permissions", run, OneLine.of(e));
     }
   }
 

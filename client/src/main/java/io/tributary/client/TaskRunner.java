@@ -3,7 +3,9 @@ package io.tributary.client;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.wire.TaskId;
+import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -34,6 +36,9 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 final class TaskRunner implements TaskExecutor {
+  /** What the operator of a site does about a task that its disk has ended. */
+  static final String MEND_DISK = "make room, check permissions, and start this site again";
+
   private static final Logger LOG = LoggerFactory.getLogger(TaskRunner.class);
 
   private final long cancelBoundMillis;
@@ -261,6 +266,9 @@ final class TaskRunner implements TaskExecutor {
       } catch (Throwable e) {
         if (cancelled) {
           ending = new Ending.Cancelled<>();
+        } else if (e instanceof IOException) {
+          LOG.error("{} failed ({}): {}", name, OneLine.of(e), MEND_DISK);
+          ending = new Ending.Refused<>("this site cannot read or write its disk");
         } else {
           // The message may name a path or quote data: it goes to this site's log only.
           LOG.error("{} failed", name, e);

@@ -8,6 +8,7 @@ import io.tributary.client.TaskExecutor.Work;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.wire.TaskId;
 import java.util.concurrent.BlockingQueue;
+import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -164,6 +165,16 @@ final class TaskRunnerTest {
         });
 
     assertThat(awaitEnding()).isEqualTo(new Ending.Refused<>("too short"));
+  }
+
+  @Test
+  void saysThatItsDiskFailedButNamesNoPath() throws Exception {
+    submit(
+        control -> {
+          throw new IOException("/secret/update: No space left on device");
+        });
+
+    assertThat(awaitEnding()).isEqualTo(new Ending.Refused<>("this site cannot read or write its disk"));
   }
 
   @Test

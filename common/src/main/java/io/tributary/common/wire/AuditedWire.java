@@ -40,7 +40,9 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
         "peer",
         connection.remoteAddress(),
         "peer-key",
-        Certificates.fingerprint(connection.peer().certificate().getPublicKey()));
+        Certificates.fingerprint(connection.peer().certificate().getPublicKey()),
+        "software",
+        connection.software());
     listener.opened(connection);
   }
 

@@ -61,6 +61,11 @@ public interface WireConnection {
     return false;
   }
 
+  /** Name and version of the peer's program, in its own words. */
+  default String software() {
+    return "";
+  }
+
   /** How long ago the last frame came, also after the end. */
   default long silentMillis() {
     return 0;

@@ -43,6 +43,8 @@ import org.slf4j.event.Level;
  * owned by the event loop; what other threads ask for is handed to it.
  */
 final class WireSession extends ChannelInboundHandlerAdapter implements WireConnection {
+  private static final int MAX_SOFTWARE_CHARACTERS = 100;
+
   private static final Logger LOG = LoggerFactory.getLogger(WireSession.class);
 
   private enum State {
@@ -65,6 +67,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
   private ChannelHandlerContext context;
   private Outbound outbound;
   private volatile PeerIdentity peer; // from GREETING on; a guest has none
+  private volatile String software = ""; // from OPEN on
   private Greeting.Agreement agreement; // from OPEN on
   private java.util.concurrent.ScheduledFuture<?>
       timer; // handshake timeout, then heartbeat, then close timeout
@@ -191,6 +194,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
                     (answer, failure) -> onEventLoop(() -> judged(() -> part(answer), failure)));
         return;
       }
+      software = message.hasHello() ? message.getHello().getSoftware() : message.getWelcome().getSoftware();
       var unused =
           greeting
               .check(peer, message)
@@ -501,6 +505,11 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     return refusing
         && (endCode == RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR
             || endCode == RefusalCode.REFUSAL_CODE_LIMIT_EXCEEDED);
+  }
+
+  @Override
+  public String software() {
+    return OneLine.of(software, MAX_SOFTWARE_CHARACTERS);
   }
 
   @Override

@@ -60,7 +60,8 @@ import java.util.stream.Collectors;
  * <p>An aborted attempt's durable updates are retained and count in the next attempt, which
  * replaces only the missing sites; sites that refused, or whose update failed a check, are not
  * asked again in the round. An ejected site is, as soon as it is readmitted: in the same attempt,
- * if no other could take its place. Events are taken one at a time, so the durable update that
+ * if no other could take its place. So is a site that refused, if it connects anew while the round
+ * waits for sites: its operator may have made room on its disk. Events are taken one at a time, so the durable update that
  * makes the cohort complete closes the round and never more than {@code cohort} are folded: one
  * that becomes durable after that is late, is not folded, and its site is told so. Every waiting
  * state has a {@link RoundEffect.WakeAt}: with nothing but time passing, every round ends.
@@ -193,7 +194,9 @@ public final class RoundMachine {
       return open(opening, roster, event, effects);
     }
     if (state instanceof Waiting waiting) {
-      return start(roster, waiting.sinceMillis(), now, effects);
+      Roster there =
+          event instanceof RoundEvent.SiteConnected come ? roster.askingAgain(come.site()) : roster;
+      return start(there, waiting.sinceMillis(), now, effects);
     }
     Aborted aborted = (Aborted) state;
     return now - aborted.sinceMillis() >= plan.retryPauseMillis()

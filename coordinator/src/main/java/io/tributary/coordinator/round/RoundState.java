@@ -3,7 +3,9 @@ package io.tributary.coordinator.round;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.SiteTask.Patience;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -76,6 +78,17 @@ public sealed interface RoundState extends PhaseState {
     /** How many sites {@link #eligible} has. */
     int eligibleCount() {
       return excluded.isEmpty() && retained.isEmpty() ? connected.size() : eligible().size();
+    }
+
+    /** The same without a site's own refusal. An update that failed a check is not forgotten. */
+    Roster askingAgain(SiteName site) {
+      SiteTask task = excluded.get(site);
+      if (task == null || (task.state() instanceof SiteState.Refused why && why.failedCheck())) {
+        return this;
+      }
+      Map<SiteName, SiteTask> others = new HashMap<>(excluded);
+      others.remove(site);
+      return new Roster(attempt, connected, retained, SiteTasks.of(others), unresponsive);
     }
 
     Roster nextAttempt() {

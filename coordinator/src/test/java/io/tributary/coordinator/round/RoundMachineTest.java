@@ -242,6 +242,20 @@ class RoundMachineTest {
   }
 
   @Test
+  void aRoundThatLacksItsQuorumAsksASiteThatRefusedAgainWhenItConnectsAnew() {
+    Play play = new Play(plan(2, 2, 2, 3), 2).durable(0);
+    play.take(new RoundEvent.TaskRefused(play.now, site(1), 1, "the disk is full"));
+    assertThat(play.after(Rounds.RETRY_PAUSE_MILLIS).effects(Offer.class)).isEmpty();
+    play.disconnected(1).connected(1);
+    assertThat(play.effects(Offer.class)).containsExactly(new Offer(site(1), 2));
+    assertThat(play.durable(1).state).isInstanceOf(Aggregating.class);
+
+    Play liar = new Play(plan(2, 2, 2, 3), 2).durable(0).refusedUpdate(1, "value 3 is NaN");
+    liar.after(Rounds.RETRY_PAUSE_MILLIS).disconnected(1).connected(1);
+    assertThat(liar.effects(Offer.class)).isEmpty();
+  }
+
+  @Test
   void aSiteThatRefusesTheTaskIsNotWaitedFor() {
     Play play = new Play(plan(2, 2, 1, 3), 2).durable(0);
     play.take(new RoundEvent.TaskRefused(play.now, site(1), 1, "night time"));
