@@ -6,6 +6,7 @@ import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.wire.Digest;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Locale;
 
 /** What the log commands show: records for JSON, and the same as text. */
 public final class LogView {
@@ -64,8 +65,13 @@ public final class LogView {
       String optimizerStateDigest,
       List<String> openedBy) {}
 
-  /** An update in the model; the site is a pseudonym, the digest that of the manifest. */
-  public record Folded(String site, String updateDigest, long weight) {}
+  /**
+   * An update in the model; the site is a pseudonym, the digest that of the manifest.
+   *
+   * @param counted absent unless the round's bounds have cut its weight or its length
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Folded(String site, String updateDigest, long weight, LogEntry.Counted counted) {}
 
   /** A site without a part, by its pseudonym: dropped, late or refused. */
   public record Dropped(String site, String state, String reason) {}
@@ -99,7 +105,7 @@ public final class LogView {
         entry.folded().stream()
             .map(
                 update ->
-                    new Folded(update.pseudonym(), update.updateDigest().hex(), update.weight()))
+                    new Folded(update.pseudonym(), update.updateDigest().hex(), update.weight(), update.counted().filter(as -> as.weight() < update.weight() || as.factor() < 1).orElse(null)))
             .toList(),
         entry.dropped().stream()
             .map(site -> new Dropped(site.pseudonym(), site.state(), site.reason()))
@@ -140,8 +146,8 @@ public final class LogView {
     }
     for (Folded update : entry.folded()) {
       out.printf(
-          "  folded   %s  update %s  weight %d%n",
-          update.site(), update.updateDigest(), update.weight());
+          "  folded   %s  update %s  weight %d%s%n",
+          update.site(), update.updateDigest(), update.weight(), update.counted() == null ? "" : String.format(Locale.ROOT, ", counted as %d with %.3f of its length", update.counted().weight(), update.counted().factor()));
     }
     if (entry.openedBy() != null) {
       out.printf("  masked   the sum was opened by %s%n", String.join(", ", entry.openedBy()));
