@@ -2,6 +2,7 @@ package io.tributary.cli.log;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.receipts.LogChain;
+import io.tributary.common.algorithm.Counted;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.wire.Digest;
 import java.io.PrintWriter;
@@ -71,7 +72,7 @@ public final class LogView {
    * @param counted absent unless the round's bounds have cut its weight or its length
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  public record Folded(String site, String updateDigest, long weight, LogEntry.Counted counted) {}
+  public record Folded(String site, String updateDigest, long weight, Counted counted) {}
 
   /** A site without a part, by its pseudonym: dropped, late or refused. */
   public record Dropped(String site, String state, String reason) {}
