@@ -63,7 +63,8 @@ final class JobTexts {
         .limit(MOST_DROPPED)
         .forEach(site -> out.printf("      %s dropped: %s%n", site.site(), site.reason()));
     if (dropped.size() > MOST_DROPPED) {
-      out.printf(Locale.ROOT, "      and %d more: see --output json%n", dropped.size() - MOST_DROPPED);
+      out.printf(
+          Locale.ROOT, "      and %d more: see --output json%n", dropped.size() - MOST_DROPPED);
     }
   }
 

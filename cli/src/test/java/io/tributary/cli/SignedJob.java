@@ -1,8 +1,8 @@
 package io.tributary.cli;
 
 import com.google.protobuf.ByteString;
-import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.algorithm.Counted;
+import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.ReceiptSigner;
@@ -90,7 +90,13 @@ final class SignedJob {
 
   private List<LogEntry.Folded> folded(int round) {
     return Stream.of("north", "south")
-        .map(site -> new LogEntry.Folded(pseudonym(site), digest(site + round), 100, Optional.of(new Counted(site.equals("north") ? 100 : 60, 1))))
+        .map(
+            site ->
+                new LogEntry.Folded(
+                    pseudonym(site),
+                    digest(site + round),
+                    100,
+                    Optional.of(new Counted(site.equals("north") ? 100 : 60, 1))))
         .sorted(Comparator.comparing(LogEntry.Folded::pseudonym))
         .toList();
   }

@@ -580,7 +580,11 @@ final class ClientTasks {
   }
 
   private void cannotStore(ClientTask task, Exception cause) {
-    LOG.error("task={} cannot store the model ({}): {}", task.id, OneLine.of(cause), TaskRunner.MEND_DISK);
+    LOG.error(
+        "task={} cannot store the model ({}): {}",
+        task.id,
+        OneLine.of(cause),
+        TaskRunner.MEND_DISK);
     refuse(task, "this site cannot store the model");
   }
 
@@ -799,7 +803,8 @@ final class ClientTasks {
           RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR,
           "the receipt of task " + id + " is not valid: " + e.getMessage());
     } catch (IOException e) {
-      LOG.error("task={} cannot keep its receipt ({}): make room, check permissions", id, OneLine.of(e));
+      LOG.error(
+          "task={} cannot keep its receipt ({}): make room, check permissions", id, OneLine.of(e));
       hangUp(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "this site cannot keep the receipt now");
     }
     return false;

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.ProtocolException;
@@ -10,7 +11,6 @@ import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
-import io.tributary.common.config.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -108,7 +108,10 @@ final class LogFollower {
       askForMore(run, progress, connection);
     } catch (IOException e) {
       // Training goes on: the entries are asked for again on the next connection.
-      LOG.error("run={} cannot keep the transparency log ({}): make room, check permissions", run, OneLine.of(e));
+      LOG.error(
+          "run={} cannot keep the transparency log ({}): make room, check permissions",
+          run,
+          OneLine.of(e));
     }
   }
 

@@ -7,8 +7,8 @@ import io.tributary.client.TaskExecutor.Ticket;
 import io.tributary.client.TaskExecutor.Work;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.wire.TaskId;
-import java.util.concurrent.BlockingQueue;
 import java.io.IOException;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -174,7 +174,8 @@ final class TaskRunnerTest {
           throw new IOException("/secret/update: No space left on device");
         });
 
-    assertThat(awaitEnding()).isEqualTo(new Ending.Refused<>("this site cannot read or write its disk"));
+    assertThat(awaitEnding())
+        .isEqualTo(new Ending.Refused<>("this site cannot read or write its disk"));
   }
 
   @Test

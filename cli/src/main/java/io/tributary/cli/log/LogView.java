@@ -1,8 +1,8 @@
 package io.tributary.cli.log;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.receipts.LogChain;
 import io.tributary.common.algorithm.Counted;
+import io.tributary.common.receipts.LogChain;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.wire.Digest;
 import java.io.PrintWriter;
@@ -106,7 +106,14 @@ public final class LogView {
         entry.folded().stream()
             .map(
                 update ->
-                    new Folded(update.pseudonym(), update.updateDigest().hex(), update.weight(), update.counted().filter(as -> as.weight() < update.weight() || as.factor() < 1).orElse(null)))
+                    new Folded(
+                        update.pseudonym(),
+                        update.updateDigest().hex(),
+                        update.weight(),
+                        update
+                            .counted()
+                            .filter(as -> as.weight() < update.weight() || as.factor() < 1)
+                            .orElse(null)))
             .toList(),
         entry.dropped().stream()
             .map(site -> new Dropped(site.pseudonym(), site.state(), site.reason()))
@@ -148,7 +155,16 @@ public final class LogView {
     for (Folded update : entry.folded()) {
       out.printf(
           "  folded   %s  update %s  weight %d%s%n",
-          update.site(), update.updateDigest(), update.weight(), update.counted() == null ? "" : String.format(Locale.ROOT, ", counted as %d with %.3f of its length", update.counted().weight(), update.counted().factor()));
+          update.site(),
+          update.updateDigest(),
+          update.weight(),
+          update.counted() == null
+              ? ""
+              : String.format(
+                  Locale.ROOT,
+                  ", counted as %d with %.3f of its length",
+                  update.counted().weight(),
+                  update.counted().factor()));
     }
     if (entry.openedBy() != null) {
       out.printf("  masked   the sum was opened by %s%n", String.join(", ", entry.openedBy()));

@@ -194,7 +194,10 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
                     (answer, failure) -> onEventLoop(() -> judged(() -> part(answer), failure)));
         return;
       }
-      software = message.hasHello() ? message.getHello().getSoftware() : message.getWelcome().getSoftware();
+      software =
+          message.hasHello()
+              ? message.getHello().getSoftware()
+              : message.getWelcome().getSoftware();
       var unused =
           greeting
               .check(peer, message)

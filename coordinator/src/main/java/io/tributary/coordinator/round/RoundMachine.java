@@ -61,10 +61,11 @@ import java.util.stream.Collectors;
  * replaces only the missing sites; sites that refused, or whose update failed a check, are not
  * asked again in the round. An ejected site is, as soon as it is readmitted: in the same attempt,
  * if no other could take its place. So is a site that refused, if it connects anew while the round
- * waits for sites: its operator may have made room on its disk. Events are taken one at a time, so the durable update that
- * makes the cohort complete closes the round and never more than {@code cohort} are folded: one
- * that becomes durable after that is late, is not folded, and its site is told so. Every waiting
- * state has a {@link RoundEffect.WakeAt}: with nothing but time passing, every round ends.
+ * waits for sites: its operator may have made room on its disk. Events are taken one at a time, so
+ * the durable update that makes the cohort complete closes the round and never more than {@code
+ * cohort} are folded: one that becomes durable after that is late, is not folded, and its site is
+ * told so. Every waiting state has a {@link RoundEffect.WakeAt}: with nothing but time passing,
+ * every round ends.
  */
 public final class RoundMachine {
   private static final long SELECTION = CounterRandom.streamOf("tributary.selection");
