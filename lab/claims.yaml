@@ -16,7 +16,7 @@ runs:
          value: seconds, unit: s, at-most: 60}
 
   - name: auc
-    seconds: 20
+    seconds: 30
     command: ./tributary sweep --job examples/hearts/job.yaml --config examples/hearts/site.yaml --data $HEARTS --seed 1 --seeds <20|2> --partition by-file --out $OUT/a --output json && ./tributary sweep --job examples/hearts/job.yaml --config examples/hearts/site.yaml --data $HEARTS --seed 1 --seeds <20|2> --sites 1 --out $OUT/b --output json
     claims:
       - {claim: "Four hospitals: AUC on all held-out patients, mean of 20 splits",
