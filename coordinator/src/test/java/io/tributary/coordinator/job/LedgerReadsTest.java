@@ -24,15 +24,15 @@ class LedgerReadsTest {
   }
 
   @Test
-  void anOverSelectedRoundReadsEachCommittedRowOnceAndOnceMoreForItsRecord() {
+  void anOverSelectedRoundReadsEachCommittedRowForItsOrderItsHashAndItsRecord() {
     World world = played(new RoundRules(5, 2.0, 5, 10_000L, 1_000L, 5_000L, 3_000L, 1));
-    assertThat(world.ledgerReads.get("uploads")).isBetween(1, 2 * ROUNDS * SITES);
+    assertThat(world.ledgerReads.get("uploads")).isBetween(1, 3 * ROUNDS * SITES);
   }
 
   @Test
-  void aRoundThatIsNotOverSelectedReadsThemForItsRecordOnly() {
+  void aRoundThatIsNotOverSelectedReadsThemForTheirHashesAndItsRecordOnly() {
     World world = played(World.rules(SITES, SITES, 1));
-    assertThat(world.ledgerReads).containsEntry("uploads", ROUNDS * SITES);
+    assertThat(world.ledgerReads).containsEntry("uploads", 2 * ROUNDS * SITES);
   }
 
   @Test
