@@ -4,6 +4,7 @@ import io.tributary.cli.log.LogOrigin;
 import io.tributary.cli.log.SignedLog;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.ledger.JobRow;
@@ -16,7 +17,6 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,9 +25,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "replay",
     description =
-        "Fold every round again from the updates that were kept (--keep-spools), and compare each"
-            + " model's digest with the log's. Exit 0 when all are the same, 1 when one differs or"
-            + " the log does not hold, 3 when a round cannot be folded again.",
+        "Aggregate every round again from the updates that were kept (--keep-spools),"
+            + " and compare each model's digest with the log's. Exit 0: all are the same."
+            + " Exit 1: one differs, or the log is invalid. Exit 3: a round cannot be"
+            + " replayed.",
     footer = {
       "",
       "Examples:",
@@ -109,7 +110,7 @@ final class LogReplayCommand extends Verb {
   }
 
   private static String outcome(LogReplay.Round replay) {
-    return replay.outcome().name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return KebabCase.of(replay.outcome());
   }
 
   private static long count(List<LogReplay.Round> rounds, Outcome outcome) {

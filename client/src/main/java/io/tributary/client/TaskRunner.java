@@ -4,6 +4,7 @@ import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.common.wire.TaskId;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
@@ -64,11 +65,7 @@ final class TaskRunner implements TaskExecutor {
         0,
         TimeUnit.MILLISECONDS,
         new LinkedBlockingQueue<>(),
-        work -> {
-          Thread thread = new Thread(work, "site-training");
-          thread.setDaemon(true); // work that ignores its cancellation must not hold the process
-          return thread;
-        },
+        Daemons.named("site-training"),
         new ThreadPoolExecutor.DiscardPolicy());
   }
 

@@ -17,6 +17,7 @@ import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -57,7 +58,8 @@ class ClientCoreTest {
                 WireLimits.DEFAULT,
                 bounds,
                 true,
-                1),
+                1,
+                null),
             new FakeTrainer(),
             home,
             new ClientPorts(
@@ -83,7 +85,8 @@ class ClientCoreTest {
                         StatementVerifier.class.getClassLoader(),
                         new Class<?>[] {StatementVerifier.class},
                         (proxy, method, arguments) -> null),
-                CrashPoint.NONE));
+                CrashPoint.NONE,
+                Optional.empty()));
     core.start();
     runAll();
     listener.opened(connection);

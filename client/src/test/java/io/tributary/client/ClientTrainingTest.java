@@ -86,7 +86,9 @@ final class ClientTrainingTest {
         FakeCoordinator.train(1, 1),
         Digest.sha256(job.toJson()),
         Manifest.of(ByteBuffer.wrap(model()), model().length),
-        new UpdateTerms(job, PLAN, TestJobs.LIMITS));
+        new UpdateTerms(job, PLAN, TestJobs.LIMITS),
+        null,
+        null);
   }
 
   private ModelDownload received(TaskOrder order) throws IOException {

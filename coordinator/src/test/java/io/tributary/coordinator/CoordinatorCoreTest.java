@@ -32,6 +32,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -85,7 +86,10 @@ class CoordinatorCoreTest {
                 CLOCK,
                 new PaperNotary(),
                 moments::add,
-                new Random(7)));
+                new Random(7),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
     made.start();
     core = made;
     drain();

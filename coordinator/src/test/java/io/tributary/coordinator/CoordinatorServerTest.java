@@ -90,6 +90,8 @@ class CoordinatorServerTest {
         CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()),
         new CoordinatorConfig.Admin(0),
         null,
+        null,
+        null,
         null);
   }
 
@@ -395,6 +397,8 @@ class CoordinatorServerTest {
             null,
             directory.resolve("home").toString(),
             CoordinatorConfig.TlsFiles.in(directory.resolve("nowhere").toString()),
+            null,
+            null,
             null,
             null,
             null);

@@ -81,6 +81,8 @@ final class TlsFederation {
                 CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()),
                 new CoordinatorConfig.Admin(0),
                 new CoordinatorConfig.Limits(null, null, null, null, null, runningJobs, null),
+                null,
+                null,
                 null),
             options,
             Clock.systemUTC());

@@ -1,6 +1,5 @@
 package io.tributary.cli.demo;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
@@ -14,6 +13,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.store.Json;
 import io.tributary.examples.shakespeare.SpeakingRole;
 import io.tributary.examples.shakespeare.SpokenPlays;
 import io.tributary.examples.spam.Mail;
@@ -125,22 +125,21 @@ public final class Corpora {
     Path imported = scratch.resolve("minilm");
     String unusedDigest =
         PretrainedImport.read(SpamSources.model(null), ImportOptions.DEFAULTS).write(imported);
-    JobSpec job = JobSpec.read(distribution.resolve("jobs/spam.yaml"));
+    JobSpec job = JobSpec.read(distribution.resolve("examples/jobs/spam.yaml"));
     List<Mail> encoded = mails.subList(0, Math.min(mails.size(), ENCODED_MAILS));
     Path file = Files.write(scratch.resolve("mails.jsonl"), SpamSites.lines(encoded));
     DataSource source =
         ConfigReader.readJson(
-            new ObjectMapper()
-                .writeValueAsBytes(
-                    Map.of(
-                        "path",
-                        file.toString(),
-                        "format",
-                        "json-lines",
-                        "text",
-                        "text",
-                        "label",
-                        "label")),
+            Json.MAPPER.writeValueAsBytes(
+                Map.of(
+                    "path",
+                    file.toString(),
+                    "format",
+                    "json-lines",
+                    "text",
+                    "text",
+                    "label",
+                    "label")),
             DataSource.class,
             "the mails");
     Counted shown = new Counted();

@@ -16,6 +16,7 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.StartingWeights;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
@@ -27,7 +28,6 @@ import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
-import io.tributary.training.ResidentMemory;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
@@ -89,7 +89,7 @@ public final class SpamDemo extends Demo<SpamResult> {
     Path tokenizer = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     Files.copy(imported.resolve(PretrainedModel.TOKENIZER_FILE), tokenizer);
     JobSpec job =
-        options.job(distribution.resolve("jobs").resolve("spam.yaml"), mails.size(), digest);
+        options.job(distribution.resolve("examples/jobs/spam.yaml"), mails.size(), digest);
     FederationHome home =
         FederationHome.createWith(
             directory,
@@ -129,7 +129,7 @@ public final class SpamDemo extends Demo<SpamResult> {
                   .withLocal(job.local())
                   .withUpdate(job.update())
                   .withServer(job.server());
-          JobSpec noisy = JobSpec.read(distribution.resolve("jobs/spam-private.yaml"));
+          JobSpec noisy = JobSpec.read(distribution.resolve("examples/jobs/spam-private.yaml"));
           return PriceOfPrivacy.measure(
               this,
               epsilon,

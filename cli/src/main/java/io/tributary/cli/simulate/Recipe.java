@@ -2,7 +2,6 @@ package io.tributary.cli.simulate;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.cli.demo.FetchedFiles;
 import io.tributary.cli.progress.LiveLine;
@@ -10,6 +9,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import java.io.IOException;
 import java.io.InputStream;
@@ -69,7 +69,7 @@ public record Recipe(
         Checks.positive("rows: within", within);
       }
       set = set == null ? Map.of() : set;
-      simulate = simulate == null ? List.of() : List.copyOf(simulate);
+      simulate = simulate == null ? List.of() : words(simulate);
     }
 
     /** The changed keys, each value as YAML. */
@@ -98,8 +98,10 @@ public record Recipe(
     Checks.required("paper", paper);
     Checks.required("files", files);
     Checks.required("simulate", simulate);
+    simulate = words(simulate);
     Checks.required("score", score);
     Checks.required("seeds", seeds);
+    Checks.atLeast("seeds", seeds, 1);
     Checks.required("rows", rows == null || rows.isEmpty() ? null : rows);
     rows.forEach(row -> Checks.required("an entry of rows", row));
     if (rows.stream().map(Row::name).distinct().count() < rows.size()) {
@@ -113,6 +115,11 @@ public record Recipe(
             throw new IllegalArgumentException("files has " + name + ", which is no file's name");
           }
         });
+  }
+
+  private static List<String> words(List<String> options) {
+    options.forEach(word -> Checks.required("a word of simulate", word, "the list"));
+    return List.copyOf(options);
   }
 
   /** What a row is judged by. */
@@ -175,8 +182,7 @@ public record Recipe(
     }
     try (ScratchDirectory scratch = ScratchDirectory.in(roles.getParent(), "roles");
         InputStream in = new GZIPInputStream(Files.newInputStream(file));
-        MappingIterator<JsonNode> lines =
-            new ObjectMapper().readerFor(JsonNode.class).readValues(in)) {
+        MappingIterator<JsonNode> lines = Json.MAPPER.readerFor(JsonNode.class).readValues(in)) {
       Path fresh = Files.createDirectory(scratch.path().resolve("roles"));
       for (int line = 1; lines.hasNextValue(); line++) {
         JsonNode role = lines.nextValue();

@@ -51,7 +51,12 @@ class ServerOptimizersTest {
         new RoundRules(2, null, null, null, null, null, null, null),
         null,
         null,
-        rules);
+        rules,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** One value through several rounds, as the fold does it. */

@@ -76,6 +76,7 @@ final class SimulatedCoordinator extends SimulatedHost {
                 crashPoint(life),
                 new SplittableRandom(world.events.random().nextLong()),
                 world.masks.map(SiteVerifier.class::cast),
+                Optional.empty(),
                 Optional.empty()));
     core = started;
     var unusedFailure = started.failed().thenAccept(cause -> failed(life, unwrapped(cause)));

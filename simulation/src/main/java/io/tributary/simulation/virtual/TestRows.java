@@ -61,7 +61,8 @@ record TestRows(JobSpec job, ScaledRows rows) {
               rows.count(),
               "on the test data",
               List.of(),
-              answers.scores(job.data(), rows.count()))
+              answers.scores(job.data(), rows.count()),
+              null)
           : new RoundRecord.HeldOut(
               null, 0, 0, "no loss: on the test data it is " + loss, List.of());
     } catch (IOException e) {
@@ -83,6 +84,6 @@ record TestRows(JobSpec job, ScaledRows rows) {
       rows.source().read(r, row);
       all.update(FloatFile.bytes(row).array());
     }
-    return java.util.HexFormat.of().formatHex(all.digest());
+    return Sha256.hex(all);
   }
 }

@@ -111,7 +111,11 @@ class ClusterTest {
             1,
             1,
             directory.resolve(out),
-            Liars.NONE),
+            Liars.NONE,
+            false,
+            null,
+            null,
+            false),
         SimulationListener.SILENT,
         Optional.ofNullable(cluster));
   }

@@ -19,14 +19,19 @@ class OutDirectoryTest {
   private SimulationOptions options(JobSpec job, Partition partition, String text, int workers) {
     return new SimulationOptions(
         job,
-        List.of(SourceText.of("a", text)),
+        new SimulatedData.Texts(List.of(SourceText.of("a", text))),
         "some texts",
         3,
         partition,
         0.1,
         workers,
         1,
-        directory.resolve("out"));
+        directory.resolve("out"),
+        Liars.NONE,
+        false,
+        null,
+        null,
+        false);
   }
 
   private SimulationOptions options() {
