@@ -104,7 +104,7 @@ class LogCommandTest {
         .contains("round 0: initial weights")
         .contains("round 3, attempt 1")
         .contains("folded   " + run.pseudonym("north") + "  update ")
-        .contains("weight 100\n", "weight 100, counted as 60 with 1.000 of its length")
+        .contains("weight 100\n", "weight 100, counted as 100 with 0.500 of its length")
         .contains("late     " + run.pseudonym("west") + "  still training at the deadline")
         .doesNotContain("north");
     JsonNode log =

@@ -96,7 +96,7 @@ final class SignedJob {
                     pseudonym(site),
                     digest(site + round),
                     100,
-                    Optional.of(new Counted(site.equals("north") ? 100 : 60, 1))))
+                    Optional.of(new Counted(100, site.equals("north") ? 1 : 0.5))))
         .sorted(Comparator.comparing(LogEntry.Folded::pseudonym))
         .toList();
   }
