@@ -15,7 +15,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
-import io.tributary.lab.bench.Median;
+import io.tributary.lab.swarm.Median;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
 import java.nio.file.Files;

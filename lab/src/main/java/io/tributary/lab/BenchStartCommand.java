@@ -3,7 +3,7 @@ package io.tributary.lab;
 import io.tributary.cli.Distribution;
 import io.tributary.cli.Usage;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.lab.bench.Median;
+import io.tributary.lab.swarm.Median;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

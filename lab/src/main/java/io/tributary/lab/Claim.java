@@ -2,7 +2,7 @@ package io.tributary.lab;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.lab.bench.Median;
+import io.tributary.lab.swarm.Median;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;

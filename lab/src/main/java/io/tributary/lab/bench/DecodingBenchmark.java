@@ -4,6 +4,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.runtime.ResidentMemory;
+import io.tributary.lab.swarm.Median;
 import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.TokenSampler;
 import io.tributary.training.engine.ComputeThreads;

@@ -10,6 +10,7 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.Digest;
+import io.tributary.lab.swarm.Median;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

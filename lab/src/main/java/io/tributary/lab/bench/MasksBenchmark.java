@@ -23,6 +23,7 @@ import io.tributary.common.wire.v1.CommitteeMember;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.lab.swarm.Median;
 import io.tributary.lab.swarm.SwarmJob;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LoopbackPort;

@@ -5,6 +5,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.lab.swarm.Median;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.tributary.lab.swarm;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.lab.bench.Median;
 import io.tributary.lab.limits.MachineLimits;
 import java.util.ArrayList;
 import java.util.List;

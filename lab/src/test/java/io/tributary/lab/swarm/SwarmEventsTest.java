@@ -8,7 +8,6 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.SignedStatement;
-import io.tributary.lab.bench.Median;
 import io.tributary.lab.limits.MachineLimits;
 import java.util.List;
 import org.junit.jupiter.api.Test;

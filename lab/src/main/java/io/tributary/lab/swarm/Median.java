@@ -1,4 +1,4 @@
-package io.tributary.lab.bench;
+package io.tributary.lab.swarm;
 
 import java.util.List;
 import java.util.stream.DoubleStream;
