@@ -68,7 +68,8 @@ final class OwnerThread implements Executor, Timer, AutoCloseable {
   private void runGuarded(Runnable task) {
     try {
       task.run();
-    } catch (LedgerException | UncheckedIOException e) { // the machine's fault, not the program's
+    } catch (LedgerException | UncheckedIOException | UserErrorException e) {
+      // The machine's fault, not the program's.
       LOG.error("the coordinator cannot go on: {}", e.getMessage());
       onFailure.accept(e);
     } catch (RuntimeException | Error e) {
