@@ -108,6 +108,20 @@ runs:
          value: stepMillis / peerStepMillisMedian, unit: ×, at-most: 1.1,
          beside: "{peer}: {peerStepMillisMedian} ms"}
 
+  - name: engine-small
+    seconds: 90
+    command: ./tributary bench engine --preset gpt-small --batch <16|1> --steps <12|1> --turns <3|1> --output json
+    claims:
+      - {claim: "`engine: pytorch`, `gpt-small` (16 × 128), two threads: time of a task, by a plain PyTorch loop's",
+         value: ratios, unit: ×, at-most: 1.1, beside: "{peer}: {peerStepMillis} ms a step"}
+
+  - name: engine-minilm
+    seconds: 90
+    command: ./tributary bench engine --preset bert-minilm --batch <8|1> --steps <12|1> --turns <3|1> --output json
+    claims:
+      - {claim: "`engine: pytorch`, `bert-minilm` (8 × 128), two threads: time of a task, by a plain PyTorch loop's",
+         value: ratios, unit: ×, at-most: 1.1, beside: "{peer}: {peerStepMillis} ms a step"}
+
   - name: attention
     seconds: 10
     command: ./tributary bench attention --length <2048|256> --tile 128 --output json

@@ -16,6 +16,7 @@ import torch.nn.functional as F
 KIND = sys.argv[1]
 V, D, LAYERS, HEADS, FF, T, B, THREADS, STEPS, CLASSES = map(int, sys.argv[2:12])
 WARM_UP = 5
+MODERN = torch.__version__ >= "2.4"  # it has fused attention and a fused AdamW on the CPU
 torch.set_num_threads(THREADS)
 torch.manual_seed(1)
 
@@ -28,8 +29,11 @@ class Attention(nn.Module):
     def forward(self, x, mask):
         b, t, _ = x.shape
         q, k, v = self.qkv(x).view(b, t, 3, HEADS, D // HEADS).permute(2, 0, 3, 1, 4)
-        a = (q @ k.transpose(-1, -2)) / math.sqrt(D // HEADS) + mask
-        return self.out((a.softmax(-1) @ v).transpose(1, 2).reshape(b, t, D))
+        if MODERN:
+            y = F.scaled_dot_product_attention(q, k, v, is_causal=KIND == "gpt")
+        else:
+            y = ((q @ k.transpose(-1, -2)) / math.sqrt(D // HEADS) + mask).softmax(-1) @ v
+        return self.out(y.transpose(1, 2).reshape(b, t, D))
 
 
 class Block(nn.Module):
@@ -74,7 +78,7 @@ class Transformer(nn.Module):
 
 
 model = Transformer()
-optimizer = torch.optim.AdamW(model.parameters(), lr=1e-3, foreach=True)
+optimizer = torch.optim.AdamW(model.parameters(), lr=1e-3, **{"fused" if MODERN else "foreach": True})
 tokens = torch.randint(0, V, (B, T))
 targets = torch.randint(0, CLASSES, (B,)) if KIND == "bert" else torch.randint(0, V, (B * T,))
 millis = []

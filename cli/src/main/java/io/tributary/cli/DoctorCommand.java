@@ -3,7 +3,11 @@ package io.tributary.cli;
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
+import io.tributary.cli.progress.Activity;
+import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.process.EngineRules;
+import io.tributary.client.process.TorchTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.TlsContexts;
@@ -35,12 +39,13 @@ import picocli.CommandLine.Option;
 @Command(
     name = "doctor",
     description = {
-      "Show Java, numerical backend, device, threads, memory, TLS, and what is missing.",
-      "With an option below: check a link and certificates instead."
+      "Show Java, numerical backend, device, threads, memory, TLS, and which engine can use which card.",
+      "With --connect, --config or --dir: check a link and certificates instead."
     },
     footer = {
       "",
       "Examples:",
+      "  tributary doctor --python venv/bin/python",
       "  tributary doctor --connect fed.example.org:7443",
       "  tributary doctor --config site-north/client.yaml",
       "  tributary doctor --dir pki"
@@ -80,14 +85,22 @@ final class DoctorCommand extends Verb {
       description = "The directory of `certs init`: show when its certificates expire.")
   private Path directory;
 
+  @Option(
+      names = "--python",
+      paramLabel = "PROGRAM",
+      description = "The Python whose PyTorch is asked. Default: python3, if there is a card.")
+  private String python;
+
   private final Supplier<DeviceReport> reader;
+  private final Supplier<List<GpuCard>> cards;
 
   DoctorCommand() {
-    this(DeviceReport::read);
+    this(DeviceReport::read, GpuCard::installed);
   }
 
-  DoctorCommand(Supplier<DeviceReport> reader) {
+  DoctorCommand(Supplier<DeviceReport> reader, Supplier<List<GpuCard>> cards) {
     this.reader = reader;
+    this.cards = cards;
   }
 
   @Override
@@ -98,6 +111,9 @@ final class DoctorCommand extends Verb {
       throw usage("--ca goes with --connect alone, --proxy with --connect or --config");
     }
     if (connect != null || config != null || directory != null) {
+      if (python != null) {
+        throw usage("--python does not go with --connect, --config or --dir");
+      }
       List<String> warnings = new ArrayList<>();
       if (directory != null) {
         for (CertsCommand.ListAll.Row row : CertsCommand.ListAll.rows(directory)) {
@@ -116,21 +132,68 @@ final class DoctorCommand extends Verb {
     facts.put("machine memory", memory(machineMemoryBytes()));
     facts.put("java heap", "at most " + memory(Runtime.getRuntime().maxMemory()));
     facts.put("tls", TlsProvider.describePreferred());
+    int exitCode = 0;
     if (TrainingEngine.missingLibrary().isPresent()) {
       facts.put("backend", "none: " + TrainingEngine.missingLibrary().get());
-      print(facts, List.of());
-      return 0;
+    } else {
+      try {
+        describe(reader.get(), facts);
+      } catch (IllegalStateException e) {
+        // The machine for which a doctor is called: say what is known, and what is wrong.
+        facts.put("backend", "none: " + e.getMessage());
+        exitCode = UserErrorException.Kind.FAILED.exitCode();
+      }
     }
+    print(facts, examineCards(facts));
+    return exitCode;
+  }
+
+  /** DL4J's answer follows from the list of its kernels; PyTorch computes on the card. */
+  private List<String> examineCards(Map<String, Object> facts) {
+    List<GpuCard> found = cards.get();
+    boolean cuda = TrainingEngine.builtForCuda();
+    List<String> advice = new ArrayList<>();
+    if (found.isEmpty()) {
+      facts.put("graphics card", "none: nvidia-smi is not there, or lists none");
+      if (python != null) {
+        facts.put("pytorch", pyTorch("cpu"));
+      }
+    }
+    for (int i = 0; i < found.size(); i++) {
+      GpuCard card = found.get(i);
+      String pyTorch = pyTorch("cuda:" + i);
+      facts.put(
+          "graphics card " + i,
+          "%s, compute capability %s, %s, driver %s"
+              .formatted(
+                  card.name(),
+                  card.capability().map(Object::toString).orElse("unknown"),
+                  memory(card.memoryBytes()),
+                  card.driver()));
+      facts.put("dl4j on card " + i, card.dl4jVerdict(cuda));
+      facts.put("pytorch on card " + i, pyTorch);
+      if (!(cuda && card.fitsDl4j())) {
+        advice.add(
+            pyTorch.startsWith("yes")
+                ? "To train on card %s, write into the site's file: engine: {kind: pytorch, python: %s, device: \"cuda:%s\"}"
+                    .formatted(i, engine().python(), i)
+                : "No engine can use card " + i + " yet: docs/gpu.md says what to install.");
+      }
+    }
+    return advice;
+  }
+
+  private EngineRules engine() {
+    return new EngineRules(EngineRules.Kind.PYTORCH, python, null, null, null, null, null)
+        .resolvedAgainst(Path.of("").toAbsolutePath());
+  }
+
+  private String pyTorch(String device) {
+    LiveLine.show(() -> Activity.working("asks PyTorch, some seconds"));
     try {
-      DeviceReport device = reader.get();
-      describe(device, facts);
-      print(facts, device.advice());
-      return 0;
-    } catch (IllegalStateException e) {
-      // The machine for which a doctor is called: say what is known, and what is wrong.
-      facts.put("backend", "none: " + e.getMessage());
-      print(facts, DeviceReport.adviceFor(true, GpuCard.installed()));
-      return UserErrorException.Kind.FAILED.exitCode();
+      return "yes: " + TorchTrainer.probe(engine(), device);
+    } catch (UserErrorException e) {
+      return "no: " + e.getMessage();
     }
   }
 
@@ -211,10 +274,6 @@ final class DoctorCommand extends Verb {
         "off-heap arrays",
         memory(device.offHeapUsedBytes()) + " of " + limit(device.offHeapLimitBytes()));
     facts.put("resident limit", limit(device.physicalLimitBytes()));
-    for (int i = 0; i < device.cards().size(); i++) {
-      GpuCard card = device.cards().get(i);
-      facts.put("graphics card " + (i + 1), card.name() + ", " + memory(card.memoryBytes()));
-    }
   }
 
   private void print(Map<String, Object> facts, List<String> advice) {

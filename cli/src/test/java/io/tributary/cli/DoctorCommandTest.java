@@ -9,37 +9,34 @@ import java.io.StringWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 class DoctorCommandTest {
+  private static final List<GpuCard> CARDS =
+      List.of(
+          new GpuCard("A10", Optional.of(new GpuCard.ComputeCapability(8, 6)), 24L << 30, "580.1"),
+          new GpuCard(
+              "H100", Optional.of(new GpuCard.ComputeCapability(9, 0)), 80L << 30, "580.1"));
+
   private record Ran(int exitCode, String out) {}
 
   private static Ran run(Supplier<DeviceReport> reader, String... arguments) {
     StringWriter out = new StringWriter();
     CommandLine commandLine =
-        new CommandLine(new DoctorCommand(reader))
+        new CommandLine(new DoctorCommand(reader, () -> CARDS))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setOut(new PrintWriter(out));
-    return new Ran(commandLine.execute(arguments), out.toString());
+    return new Ran(
+        commandLine.execute(
+            Stream.concat(Stream.of("--python", "./no-python"), Stream.of(arguments))
+                .toArray(String[]::new)),
+        out.toString());
   }
 
   private static DeviceReport report() {
-    GpuCard card = new GpuCard("Card", Optional.of(new GpuCard.ComputeCapability(8, 6)), 8L << 30);
-    return new DeviceReport(
-        "1.0",
-        "CUDA",
-        "Card",
-        "CUBLAS",
-        1,
-        2,
-        4,
-        1L << 30,
-        0,
-        0,
-        1L << 28,
-        List.of(card, card),
-        List.of("some advice"));
+    return new DeviceReport("1.0", "CUDA", "Card", "CUBLAS", 1, 2, 4, 1L << 30, 0, 0, 1L << 28);
   }
 
   @Test
@@ -47,8 +44,11 @@ class DoctorCommandTest {
     Ran ran = run(DoctorCommandTest::report);
     assertThat(ran.exitCode()).isZero();
     assertThat(ran.out())
-        .contains("java ", "CUDA", "CUBLAS, 1 thread", "2 threads", "graphics card 1")
-        .contains("graphics card 2", "tls", "1,024 MiB", "some advice");
+        .contains("java ", "CUDA", "CUBLAS, 1 thread", "2 threads", "tls", "1,024 MiB")
+        .contains("H100, compute capability 9.0, 81,920 MiB, driver 580.1")
+        .contains("dl4j on card 1    no: its kernels", "No engine can use card 1 yet")
+        .containsPattern("pytorch on card 0 no: .*no-python")
+        .doesNotContain("dl4j on card 0    no:");
   }
 
   @Test
@@ -59,14 +59,14 @@ class DoctorCommandTest {
               throw new IllegalStateException("CUDA is not there");
             });
     assertThat(ran.exitCode()).isEqualTo(1);
-    assertThat(ran.out()).contains("none: CUDA is not there", "java ", "tls", "missing for CUDA");
+    assertThat(ran.out()).contains("none: CUDA is not there", "java ", "tls", "H100");
   }
 
   @Test
   void machinesGetOneJsonObject() {
     assertThat(run(DoctorCommandTest::report, "--output", "json").out().strip())
         .startsWith("{\"tributary\"")
-        .endsWith("\"advice\":[\"some advice\"]}")
+        .endsWith("says what to install.\"]}")
         .hasLineCount(1);
   }
 }

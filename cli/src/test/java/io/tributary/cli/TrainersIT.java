@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.client.train.ProgramFile;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.examples.iris.IrisNetworks;
+import io.tributary.examples.shakespeare.RoleSites;
+import io.tributary.examples.shakespeare.SpokenPlays;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LocalFederation;
@@ -20,6 +23,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -133,6 +138,48 @@ class TrainersIT {
   @Test
   void aSiteWithPyTorchAndOneWithDl4jLearnTogether() throws Exception {
     learnTogether(process(python("numpy, torch"), "pytorch_mlp.py"), "pytorch_mlp");
+  }
+
+  /** {@code -Dtributary.rounds=10} runs the job as it is shipped. */
+  @Tag("slow")
+  @Test
+  void shakespeareWithHalfOfTheSitesOnPyTorchEndsWithinOnePercent() throws Exception {
+    String engine = "engine: {kind: pytorch, python: %s}%n".formatted(python("torch"));
+    JobSpec shipped = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
+    JobSpec job = Kinds.with(shipped, "rounds", Integer.getInteger("tributary.rounds", 1));
+    Map<String, byte[]> texts = new LinkedHashMap<>();
+    RoleSites.split(SpokenPlays.read(), job.round().cohort())
+        .forEach((name, text) -> texts.put(name, text.getBytes(StandardCharsets.UTF_8)));
+    Launcher launcher = Launcher.of(Path.of(System.getProperty("tributary.dist")));
+    double[] losses = new double[2];
+    for (int mixed = 0; mixed < 2; mixed++) {
+      FederationHome home =
+          FederationHome.create(
+              directory.resolve("mixed-" + mixed),
+              job,
+              texts,
+              LoopbackPort.free(),
+              Clock.systemUTC());
+      for (int site = 0; mixed == 1 && site < texts.size(); site += 2) {
+        Files.writeString(
+            home.siteConfig(home.sites().get(site)), engine, StandardOpenOption.APPEND);
+      }
+      try (LocalFederation federation = new LocalFederation(home, launcher)) {
+        ManagedProcess coordinator = federation.startCoordinator();
+        federation.startHost("sites", home.sites());
+        assertThat(coordinator.await(Duration.ofMinutes(3L * job.rounds() + 3))).isTrue();
+        String lastLine = coordinator.endOfLog().strip().lines().reduce("", (a, b) -> b);
+        JobSummary summary = new ObjectMapper().readValue(lastLine, JobSummary.class);
+        assertThat(summary.isCompleted()).as(lastLine).isTrue();
+        losses[mixed] = summary.heldOutLossFinal();
+      }
+      assertThat(Files.readAllLines(home.log("sites")))
+          .noneMatch(line -> line.contains("refus"))
+          .filteredOn(line -> line.contains("trainer=pytorch started"))
+          .hasSize(mixed * ((texts.size() + 1) / 2));
+    }
+    System.out.println("held-out loss on DL4J, and mixed: " + Arrays.toString(losses));
+    assertThat(losses[1] / losses[0]).isBetween(0.99, 1.01);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.data.DataSource;
+import io.tributary.client.process.EngineRules;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
 import io.tributary.common.config.Checks;
@@ -27,6 +28,7 @@ import java.util.Map;
  * tokenizer: tokenizer.json                # optional: for jobs that are not byte-level
  * policy: {max-model-bytes: 1073741824, max-steps-per-task: 10000000}   # optional
  * training: {threads: 2, steps: 50}        # optional; steps if the job leaves them to its sites
+ * engine: pytorch                          # optional: docs/gpu.md
  * reconnect: {first-millis: 500, longest-millis: 30000}                 # optional
  * trainers: [{program: net.json, kind: multi-layer-network, data: {path: numbers.csv}}]  # optional
  * }</pre>
@@ -48,6 +50,7 @@ import java.util.Map;
  * @param admin where the site's page and metrics are; null for a free port
  * @param onEvent runs when a job waits for a person, ends or fails; or null
  * @param syslog host and port that get the audit's lines too; or null
+ * @param engine what computes models of texts and pictures; default DL4J
  */
 public record SiteConfig(
     Coordinator coordinator,
@@ -62,7 +65,8 @@ public record SiteConfig(
     SiteBudget privacy,
     Admin admin,
     EventCommand onEvent,
-    String syslog) {
+    String syslog,
+    EngineRules engine) {
   private static final int MAX_TRAINERS = 64;
 
   /**
@@ -168,6 +172,7 @@ public record SiteConfig(
         null,
         null,
         null,
+        null,
         null);
   }
 
@@ -184,6 +189,12 @@ public record SiteConfig(
     policy = policy == null ? SitePolicy.DEFAULT : policy;
     policy = privacy == null ? policy : policy.underBudget();
     reconnect = reconnect == null ? ReconnectBounds.DEFAULT : reconnect;
+    engine = engine == null ? EngineRules.DL4J : engine;
+    if (data == null && engine.kind() != EngineRules.Kind.DL4J) {
+      throw new IllegalArgumentException(
+          "engine is %s but data is missing: trainers bring their own engine, so leave it out"
+              .formatted(engine.kind()));
+    }
     training = training == null ? SiteTraining.AS_THE_JOB_SAYS : training;
     if (tokenizer != null && tokenizer.isBlank()) {
       throw new IllegalArgumentException(
@@ -264,7 +275,8 @@ public record SiteConfig(
         privacy,
         admin,
         onEvent == null ? null : onEvent.resolvedAgainst(directory),
-        syslog);
+        syslog,
+        engine.resolvedAgainst(directory));
   }
 
   private static String resolve(Path directory, String path) {

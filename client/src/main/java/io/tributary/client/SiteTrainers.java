@@ -6,6 +6,7 @@ import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessTrainer;
+import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -60,7 +61,8 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   /**
-   * Reads and checks all data and programs; starts no process and loads no numerical engine.
+   * Reads and checks all data and programs. Loads no numerical engine, and starts no process but
+   * for a question to PyTorch where the file names that engine.
    *
    * @throws UserErrorException if something cannot be used
    */
@@ -96,8 +98,12 @@ public final class SiteTrainers implements LocalTrainer {
     LocalTrainer texts =
         config.data() == null
             ? null
-            : ModelTrainer.watching(config.data(), config.tokenizerPath(), engine, ownsEngine)
-                .acceptingOneClass(config.policy().oneClass());
+            : TorchTrainer.choose(
+                config.engine(),
+                ModelTrainer.watching(config.data(), config.tokenizerPath(), engine, ownsEngine)
+                    .acceptingOneClass(config.policy().oneClass()),
+                engine.threads(),
+                config.homePath().resolve(EXCHANGE));
     SiteTrainers all = new SiteTrainers(texts, byProgram);
     all.statistics = new Counting(statistics(config));
     return all;

@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
       BenchPrivateCommand.class,
       BenchMasksCommand.class,
       BenchTrainerCommand.class,
+      BenchEngineCommand.class,
       BenchSteadyCommand.class,
       BenchAttentionCommand.class,
       BenchDecodeCommand.class,

@@ -58,7 +58,7 @@ final class BenchTrainCommand extends Benchmark {
     Usage.requireRange("--batch", batch, 1, MAX_COUNT);
     Usage.requireRange("--threads", threads, 1, MAX_COUNT);
     Usage.requireRange("--steps", steps, 1, MAX_COUNT);
-    PyTorchPeer pyTorch = peer ? PyTorchPeer.find(config, batch, threads, steps) : null;
+    PyTorchPeer pyTorch = peer ? PyTorchPeer.find(null, config, batch, threads, steps) : null;
     PyTorchPeer.Step before = peer ? pyTorch.step() : null;
     TrainingBenchmark.Result result =
         Usage.checked(() -> TrainingBenchmark.run(config, batch, threads, steps));

@@ -10,7 +10,7 @@ import io.tributary.training.examples.Examples;
  * permutation of its examples, which for running text are new windows too. It depends on (data,
  * seed) alone, never on who runs it or how often it was tried before.
  */
-final class BatchStream {
+public final class BatchStream {
   private static final long ORDER_STREAM = CounterRandom.streamOf("window order");
 
   private final ExampleSource source;
@@ -20,7 +20,8 @@ final class BatchStream {
   private int[] order = new int[0];
   private int next;
 
-  BatchStream(ExampleSource source, long seed) {
+  /** Begins the first epoch. */
+  public BatchStream(ExampleSource source, long seed) {
     if (source.trainingCount() == 0) {
       throw new IllegalArgumentException("data has no training example: give a longer text");
     }
@@ -33,7 +34,7 @@ final class BatchStream {
    *
    * @param count examples wanted, at most the batch's; the other sequences are emptied
    */
-  void fill(TokenBatch batch, long count) {
+  public void fill(TokenBatch batch, long count) {
     batch.clear();
     for (int sequence = 0; sequence < Math.min(count, batch.sequences()); sequence++) {
       if (next == order.length) {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * One graphics card.
@@ -14,8 +15,40 @@ import java.util.concurrent.TimeUnit;
  * @param name as its driver says
  * @param capability CUDA compute capability such as 8.6; empty if an old driver does not say
  * @param memoryBytes its memory, 0 if unknown
+ * @param driver the version of NVIDIA's driver
  */
-public record GpuCard(String name, Optional<ComputeCapability> capability, long memoryBytes) {
+public record GpuCard(
+    String name, Optional<ComputeCapability> capability, long memoryBytes, String driver) {
+  /** The kernels in DL4J's library for CUDA 11.6. It has no PTX that a driver could compile. */
+  private static final List<ComputeCapability> DL4J_KERNELS =
+      Stream.of("3.7", "5.0", "5.2", "6.0", "6.1", "7.0", "7.5", "8.0", "8.6")
+          .map(text -> ComputeCapability.parse(text).orElseThrow())
+          .toList();
+
+  /** Whether DL4J has kernels for it: a card runs those of its major version, up to its own. */
+  public boolean fitsDl4j() {
+    return capability.stream()
+        .anyMatch(
+            own ->
+                DL4J_KERNELS.stream()
+                    .anyMatch(built -> built.major == own.major && built.minor <= own.minor));
+  }
+
+  /**
+   * Whether DL4J can use it, and else what to do.
+   *
+   * @param builtForCuda whether this installation has DL4J's backend for CUDA
+   */
+  public String dl4jVerdict(boolean builtForCuda) {
+    if (capability.isEmpty()) {
+      return "unknown: this driver does not tell the compute capability; update it";
+    }
+    if (!fitsDl4j()) {
+      return "no: its kernels are for compute capability 3.7 to 8.9"
+          + (builtForCuda ? "; install the usual build, without -Pcuda" : "");
+    }
+    return builtForCuda ? "yes" : "not in this build, which runs on the CPU; one with -Pcuda can";
+  }
 
   /** Version of a card's instruction set. */
   public record ComputeCapability(int major, int minor) {
@@ -45,8 +78,8 @@ public record GpuCard(String name, Optional<ComputeCapability> capability, long 
   /** The cards; none if the tool is missing, fails or does not answer in time. */
   public static List<GpuCard> installed() {
     // Old drivers do not know compute_cap and fail as a whole: ask again without it.
-    List<GpuCard> cards = parse(run("name,memory.total,compute_cap"));
-    return cards.isEmpty() ? parse(run("name,memory.total")) : cards;
+    List<GpuCard> cards = parse(run("name,memory.total,driver_version,compute_cap"));
+    return cards.isEmpty() ? parse(run("name,memory.total,driver_version")) : cards;
   }
 
   private static String run(String fields) {
@@ -71,15 +104,17 @@ public record GpuCard(String name, Optional<ComputeCapability> capability, long 
     }
   }
 
-  /** Reads lines of name, mebibytes and perhaps capability, separated by commas. */
+  /** Reads lines of name, mebibytes, driver and perhaps capability, separated by commas. */
   static List<GpuCard> parse(String output) {
     List<GpuCard> cards = new ArrayList<>();
     for (String line : output.lines().toList()) {
       String[] fields = line.split(",", -1);
-      if (fields.length >= 2) {
+      if (fields.length >= 3) {
         Optional<ComputeCapability> capability =
-            fields.length > 2 ? ComputeCapability.parse(fields[2]) : Optional.empty();
-        cards.add(new GpuCard(fields[0].strip(), capability, mebibytes(fields[1]) * MEBIBYTE));
+            fields.length > 3 ? ComputeCapability.parse(fields[3]) : Optional.empty();
+        cards.add(
+            new GpuCard(
+                fields[0].strip(), capability, mebibytes(fields[1]) * MEBIBYTE, fields[2].strip()));
       }
     }
     return List.copyOf(cards);

@@ -119,11 +119,15 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Steps that a task takes on so many examples. */
   public static int stepCount(int trainingCount, LocalTraining local) {
-    if (local.steps() != null) {
-      return local.steps();
-    }
-    long examples = (long) trainingCount * local.epochs();
-    return Math.toIntExact((examples + local.batchSize() - 1) / local.batchSize());
+    return Math.toIntExact(
+        (examplesRead(trainingCount, local) + local.batchSize() - 1) / local.batchSize());
+  }
+
+  /** Examples in all batches of a task; the last batch of its epochs may be short. */
+  public static long examplesRead(int trainingCount, LocalTraining local) {
+    return local.steps() != null
+        ? (long) local.steps() * local.batchSize()
+        : (long) trainingCount * local.epochs();
   }
 
   /**
@@ -164,10 +168,7 @@ public final class TrainingEngine implements AutoCloseable {
     LanguageModelEngine model = headOnly ? frozen : trainingEngine(local.batchSize());
     Layout layout = headOnly ? frozen.layout() : config.layout();
     int steps = stepCount(data, local);
-    long examplesLeft =
-        local.epochs() == null
-            ? (long) steps * local.batchSize()
-            : (long) data.trainingCount() * local.epochs();
+    long examplesLeft = examplesRead(data.trainingCount(), local);
     BatchStream batches = new BatchStream(data, batchSeed);
     TokenBatch batch = TokenBatch.of(config, local.batchSize());
     float[] gradient = new float[parameters.length];
@@ -381,6 +382,12 @@ public final class TrainingEngine implements AutoCloseable {
         : Optional.of(
             "this is the small archive, without the maths library: it coordinates and trains"
                 + " tables; for texts and networks install the full one");
+  }
+
+  /** Whether this installation has DL4J's backend for CUDA. Loads nothing. */
+  public static boolean builtForCuda() {
+    return TrainingEngine.class.getResource("/org/nd4j/linalg/jcublas/JCublasBackend.class")
+        != null;
   }
 
   /** Of the maths library. */

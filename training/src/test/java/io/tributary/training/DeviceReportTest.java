@@ -22,6 +22,6 @@ class DeviceReportTest {
     assertThat(report.cores()).isEqualTo(Runtime.getRuntime().availableProcessors());
     assertThat(report.heapLimitBytes()).isPositive();
     assertThat(report.offHeapLimitBytes()).isPositive();
-    assertThat(report.advice()).isEqualTo(DeviceReport.adviceFor(!cpu, report.cards()));
+    assertThat(TrainingEngine.builtForCuda()).isEqualTo(!cpu);
   }
 }

@@ -10,17 +10,38 @@ class GpuCardTest {
 
   @Test
   void linesWithAndWithoutCapabilityAreRead() {
-    assertThat(GpuCard.parse("NVIDIA H100 PCIe, 81559, 9.0\nTesla K80, 11441\n"))
+    assertThat(GpuCard.parse("NVIDIA H100 PCIe, 81559, 580.65.06, 9.0\nTesla K80, 11441, 470.57\n"))
         .containsExactly(
-            new GpuCard("NVIDIA H100 PCIe", Optional.of(new ComputeCapability(9, 0)), 81559L << 20),
-            new GpuCard("Tesla K80", Optional.empty(), 11441L << 20));
+            new GpuCard(
+                "NVIDIA H100 PCIe",
+                Optional.of(new ComputeCapability(9, 0)),
+                81559L << 20,
+                "580.65.06"),
+            new GpuCard("Tesla K80", Optional.empty(), 11441L << 20, "470.57"));
   }
 
   @Test
   void oddAnswersAreNoCardsOrUnknownParts() {
     assertThat(GpuCard.parse("")).isEmpty();
     assertThat(GpuCard.parse("No devices were found\n")).isEmpty();
-    assertThat(GpuCard.parse("GB10, [N/A], 12.x\n"))
-        .containsExactly(new GpuCard("GB10", Optional.empty(), 0));
+    assertThat(GpuCard.parse("GB10, [N/A], 580, 12.x\n"))
+        .containsExactly(new GpuCard("GB10", Optional.empty(), 0, "580"));
+  }
+
+  @Test
+  void dl4jFitsKeplersLastCardToAdaAndNoOther() {
+    for (String fits : "3.7 5.0 5.2 5.3 6.0 6.1 7.0 7.5 8.0 8.6 8.9".split(" ", -1)) {
+      assertThat(card(fits).dl4jVerdict(true)).as(fits).isEqualTo("yes");
+      assertThat(card(fits).dl4jVerdict(false)).as(fits).contains("-Pcuda can");
+    }
+    for (String other : "2.1 3.0 3.5 9.0 10.0 12.0".split(" ", -1)) {
+      assertThat(card(other).dl4jVerdict(true)).as(other).startsWith("no: ");
+    }
+    assertThat(card("[N/A]").fitsDl4j()).isFalse();
+    assertThat(card("[N/A]").dl4jVerdict(true)).startsWith("unknown");
+  }
+
+  private static GpuCard card(String capability) {
+    return new GpuCard("card", ComputeCapability.parse(capability), 0, "580");
   }
 }

@@ -91,6 +91,19 @@ final class Child {
   }
 
   /**
+   * Sends the batches for which the process has made room, unless earlier ones still wait here.
+   *
+   * @param done batches that it has worked off
+   */
+  void feed(Batches batches, long done) {
+    byte[] more = toSay.isEmpty() ? batches.after(done) : new byte[0];
+    if (more.length > 0) {
+      linesOfTask.set(0); // it answers batches with progress: that is no flood
+      toSay.add(more);
+    }
+  }
+
+  /**
    * Begins a task: what was said until now belongs to none.
    *
    * @throws BrokenProtocolException if it said something that was not asked for

@@ -43,6 +43,7 @@ record ParentMessage(String key, Object value) {
    * @param parameterCount values of the parameter file
    * @param updateCount values of the update file: those of the trainable tensors
    * @param metrics names of the metrics that may leave the site
+   * @param engine null unless the site sends the batches
    */
   record Plan(
       JobSpec job,
@@ -50,7 +51,8 @@ record ParentMessage(String key, Object value) {
       int parameterCount,
       int updateCount,
       List<String> metrics,
-      ProcessTrainer.Site site) {}
+      ProcessTrainer.Site site,
+      Batches.Plan engine) {}
 
   /**
    * One tensor.
@@ -79,7 +81,7 @@ record ParentMessage(String key, Object value) {
     return new ParentMessage("hello", new Hello(version, parameters.toString(), update.toString()));
   }
 
-  static ParentMessage plan(JobSpec job, ProcessTrainer.Site site) {
+  static ParentMessage plan(JobSpec job, ProcessTrainer.Site site, Batches.Plan engine) {
     Layout layout = job.modelConfig().layout();
     List<Tensor> tensors =
         layout.tensors().stream()
@@ -93,7 +95,8 @@ record ParentMessage(String key, Object value) {
             layout.parameterCount(),
             layout.trainableCount(),
             job.trainingMetrics(),
-            site));
+            site,
+            engine));
   }
 
   static ParentMessage train(TrainingTask task) {
@@ -103,6 +106,11 @@ record ParentMessage(String key, Object value) {
 
   static ParentMessage evaluate(EvaluationTask task) {
     return new ParentMessage("evaluate", new Evaluate(task.round()));
+  }
+
+  /** Whether it begins a training or an evaluation. */
+  boolean isTask() {
+    return value instanceof Train || value instanceof Evaluate;
   }
 
   /** The line, with its end. */

@@ -17,11 +17,11 @@ public record ProcessLimits(
   /** 30 seconds, 1 hour, 1 minute, 2 seconds, 4 GiB. */
   public static final ProcessLimits DEFAULT = new ProcessLimits(null, null, null, null, null);
 
-  private static final long LONGEST_MILLIS = 30L * 24 * 60 * 60 * 1_000;
+  static final long LONGEST_MILLIS = 30L * 24 * 60 * 60 * 1_000;
   // The agent's thread waits for a plan.
-  private static final long LONGEST_START_MILLIS = 10 * 60 * 1_000;
+  static final long LONGEST_START_MILLIS = 10 * 60 * 1_000;
   private static final long LEAST_MEMORY = 16L << 20;
-  private static final long MOST_MEMORY = 1L << 50;
+  static final long MOST_MEMORY = 1L << 50;
 
   /** Fills defaults and checks every bound. */
   public ProcessLimits {

@@ -40,11 +40,15 @@ public final class ProcessTrainer implements LocalTrainer {
   /** The version of the protocol. */
   static final int VERSION = 1;
 
+  /** What stands before the reason for which a process refuses. */
+  static final String SAYS = "this site's trainer says: ";
+
   private static final Logger LOG = LoggerFactory.getLogger(ProcessTrainer.class);
   private static final long TICK_MILLIS = 20;
   private static final long MEMORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long LEAVE_MILLIS = 1_000;
 
+  private final String name; // null: by its program or site
   private final ProgramFile program;
   private final ProcessCommand command;
   private final ProcessLimits limits;
@@ -59,6 +63,7 @@ public final class ProcessTrainer implements LocalTrainer {
   private JobSpec planned;
   private LocalPlan plan;
   private Site site; // null at a real site
+  private Batches batches; // null unless the site sends them
 
   /**
    * The simulated site that a process stands for.
@@ -85,6 +90,17 @@ public final class ProcessTrainer implements LocalTrainer {
       ProcessLimits limits,
       Path exchange,
       LongSupplier nanoTime) {
+    this(null, program, command, limits, exchange, nanoTime);
+  }
+
+  ProcessTrainer(
+      String name,
+      ProgramFile program,
+      ProcessCommand command,
+      ProcessLimits limits,
+      Path exchange,
+      LongSupplier nanoTime) {
+    this.name = name;
     this.program = program;
     this.command = command;
     this.limits = limits;
@@ -134,7 +150,9 @@ public final class ProcessTrainer implements LocalTrainer {
                     .formatted(trained.examples(), expected.exampleCount()));
           }
           // The weights are this trainer's own and on the disk: their place is warm and free.
-          float[] delta = count == task.weights().length ? task.weights() : new float[count];
+          // An algorithm with state reads them again, and runs only where the site sends batches.
+          boolean free = batches == null && count == task.weights().length;
+          float[] delta = free ? task.weights() : new float[count];
           update.read(delta);
           return new LocalUpdate(delta, expected.exampleCount(), trained.metrics());
         });
@@ -167,6 +185,25 @@ public final class ProcessTrainer implements LocalTrainer {
   public void standFor(Site other) {
     site = other;
     planned = null;
+  }
+
+  /** Names the batches that the site sends in the next task. Only between tasks. */
+  void feed(Batches next) {
+    batches = next;
+    planned = null;
+  }
+
+  /**
+   * Starts a process, hears what it is, and ends it. Nothing is written. Only before all tasks.
+   *
+   * @throws TaskRefusedException if it refuses, or does not greet
+   */
+  String greeting() {
+    try {
+      return guarded(() -> greeted(Unhurried.CONTROL)).software();
+    } finally {
+      kill();
+    }
   }
 
   /**
@@ -250,7 +287,7 @@ public final class ProcessTrainer implements LocalTrainer {
           running(control);
           ChildMessage.Planned said =
               ask(
-                  ParentMessage.plan(job, site),
+                  ParentMessage.plan(job, site, batches == null ? null : batches.plan(exchange)),
                   "planned",
                   ChildMessage::planned,
                   limits.startMillis(),
@@ -267,7 +304,8 @@ public final class ProcessTrainer implements LocalTrainer {
   }
 
   /** A process that has greeted. */
-  private void running(TaskControl control) throws BrokenProtocolException, InterruptedException {
+  private void running(TaskControl control)
+      throws BrokenProtocolException, IOException, InterruptedException {
     if (child != null && child.alive()) {
       return;
     }
@@ -283,6 +321,18 @@ public final class ProcessTrainer implements LocalTrainer {
           "this site's trainer failed %s times in a row: it starts again in %s ms at the earliest"
               .formatted(restarts.failures(), wait));
     }
+    DurableFiles.createOwnerOnlyDirectories(exchange);
+    try {
+      String software = greeted(control).software();
+      LOG.info("trainer={} started: {}", name(), software);
+    } catch (TaskRefusedException | TaskCancelledException e) {
+      kill(); // or the next task would take it for one that has greeted
+      throw e;
+    }
+  }
+
+  private ChildMessage.Hello greeted(TaskControl control)
+      throws BrokenProtocolException, InterruptedException {
     if (program != null) {
       program.requireUnchanged();
     }
@@ -299,12 +349,11 @@ public final class ProcessTrainer implements LocalTrainer {
       throw new BrokenProtocolException(
           "it speaks version " + hello.version() + " but the site speaks " + VERSION);
     }
-    LOG.info("trainer={} started: {}", name(), hello.software());
+    return hello;
   }
 
   private void start() {
     try {
-      DurableFiles.createOwnerOnlyDirectories(exchange);
       child = Child.start(command.builder(limits.memoryBytes()), name(), nanoTime);
     } catch (IOException e) {
       throw failed("cannot be started", command.arguments() + ": " + e.getMessage(), e);
@@ -333,11 +382,16 @@ public final class ProcessTrainer implements LocalTrainer {
     long begun = nanoTime.getAsLong();
     long memoryChecked = begun;
     boolean counts = false;
+    boolean feeds = batches != null && request.isTask();
+    long done = 0;
     while (true) {
+      if (feeds) {
+        child.feed(batches, done);
+      }
       ChildMessage answer = child.hear(TICK_MILLIS);
       if (answer != null) {
         if (answer.refused() != null) {
-          throw new TaskRefusedException("this site's trainer says: " + answer.refused().reason());
+          throw new TaskRefusedException(SAYS + answer.refused().reason());
         }
         if (part.apply(answer) == null) {
           throw new BrokenProtocolException("it said " + answer + " in place of " + key);
@@ -348,6 +402,7 @@ public final class ProcessTrainer implements LocalTrainer {
         ChildMessage.Progress progress = child.newProgress();
         if (progress != null) {
           counts = true;
+          done = progress.done();
           control.progress(progress.done(), progress.total());
         } else if (!counts) {
           control.progress(0, 0); // it lives
@@ -429,6 +484,9 @@ public final class ProcessTrainer implements LocalTrainer {
 
   /** As logs call it. */
   private String name() {
+    if (name != null) {
+      return name;
+    }
     return program == null ? site.name() : program.digest().substring(0, 12);
   }
 

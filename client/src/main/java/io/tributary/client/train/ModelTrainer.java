@@ -319,6 +319,16 @@ public final class ModelTrainer implements LocalTrainer {
     }
   }
 
+  /** The examples of a planned job on texts, for another engine. */
+  public ExampleSource examples(JobSpec job) {
+    return examples(job, data);
+  }
+
+  /** The held-out rows of a planned job on a table or pictures. */
+  public ScaledRows heldOutRows(JobSpec job) {
+    return rows(job, data, TableExamples::heldOut);
+  }
+
   private static ExampleSource examples(JobSpec job, List<SiteData> data) {
     return data.size() == 1
         ? TaskExamples.of(job, data.get(0))
@@ -374,8 +384,8 @@ public final class ModelTrainer implements LocalTrainer {
         .orElseThrow();
   }
 
-  /** Rows that a task reads twice or more are converted once. */
-  private ScaledRows trainingRows(JobSpec job, TableConfig table) {
+  /** The other rows. Those that a task reads twice or more are converted once. */
+  public ScaledRows trainingRows(JobSpec job, TableConfig table) {
     ScaledRows rows = rows(job, data, TableExamples::training);
     long read =
         (long) TrainingEngine.stepCount(rows.count(), job.local()) * job.local().batchSize();
@@ -432,18 +442,22 @@ public final class ModelTrainer implements LocalTrainer {
 
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
-    Evaluation evaluation = evaluated(task.job(), task.weights(), control, true);
+    return reported(task.job(), evaluated(task.job(), task.weights(), control, true));
+  }
+
+  /** What a site reports of an evaluation. */
+  public static LocalEvaluation reported(JobSpec job, Evaluation evaluation) {
     return new LocalEvaluation(
         evaluation.totalLoss(),
         evaluation.targetCount(),
-        task.job().countsRightTokens()
+        job.countsRightTokens()
             ? new AnswerSums(List.of(evaluation.rightCount()), List.of())
             : evaluation.answers());
   }
 
   private Evaluation evaluated(JobSpec job, float[] weights, TaskControl control, boolean counts) {
     if (job.modelConfig() instanceof TableConfig table) {
-      ScaledRows rows = rows(job, data, TableExamples::heldOut);
+      ScaledRows rows = heldOutRows(job);
       try (TableEngine own = TableEngine.of(engine, table, weights)) {
         return own.evaluate(rows, done -> control.progress(done, rows.count()));
       }

@@ -13,6 +13,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -64,14 +66,16 @@ public final class PyTorchPeer {
   /**
    * Finds a Python that has torch, for {@code bench train}.
    *
+   * @param python null: the system's
    * @throws UserErrorException if there is none, or our script does not know the model
    */
-  public static PyTorchPeer find(TransformerConfig config, int batch, int threads, int steps)
+  public static PyTorchPeer find(
+      String python, TransformerConfig config, int batch, int threads, int steps)
       throws IOException, InterruptedException {
     String kind = kind(config);
     int classes = kind.equals(BERT) ? config.head().classes() : 0;
     return find(
-        PYTHONS,
+        python == null ? PYTHONS : List.of(python),
         "pytorch_step.py",
         Stream.concat(Stream.of(kind), words(config, batch, threads, steps, classes)),
         threads);
@@ -217,6 +221,27 @@ public final class PyTorchPeer {
     throw failed(name + " failed: " + ran.lastLine);
   }
 
+  /** The program that runs the peer. */
+  public String python() {
+    return command.get(0);
+  }
+
+  /** What lets PyTorch run at its best here. */
+  public static Map<String, String> environment() {
+    Map<String, String> environment = new TreeMap<>();
+    ALLOCATORS.stream()
+        .filter(library -> Files.isReadable(Path.of(library)))
+        .findFirst()
+        .ifPresent(library -> environment.put("LD_PRELOAD", library));
+    String own = System.getenv("LD_LIBRARY_PATH");
+    OPENMP_BLAS.stream()
+        .filter(directory -> Files.isDirectory(Path.of(directory)))
+        .findFirst()
+        .ifPresent(
+            more -> environment.put("LD_LIBRARY_PATH", own == null ? more : own + ":" + more));
+    return environment;
+  }
+
   private record Ran(int exitCode, String lastLine) {}
 
   private static Ran run(List<String> command, int threads)
@@ -226,18 +251,7 @@ public final class PyTorchPeer {
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
     OUR_SETTINGS.forEach(builder.environment().keySet()::remove);
     builder.environment().put("OMP_NUM_THREADS", String.valueOf(threads));
-    ALLOCATORS.stream()
-        .filter(library -> Files.isReadable(Path.of(library)))
-        .findFirst()
-        .ifPresent(library -> builder.environment().put("LD_PRELOAD", library));
-    OPENMP_BLAS.stream()
-        .filter(directory -> Files.isDirectory(Path.of(directory)))
-        .findFirst()
-        .ifPresent(
-            directory ->
-                builder
-                    .environment()
-                    .merge("LD_LIBRARY_PATH", directory, (own, more) -> own + ":" + more));
+    builder.environment().putAll(environment());
     Process process = builder.start();
     try {
       if (!process.waitFor(LONGEST_MINUTES, TimeUnit.MINUTES)) {

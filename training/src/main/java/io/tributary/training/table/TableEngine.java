@@ -5,7 +5,6 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.privacy.NoisySum;
-import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.Evaluation;
 import io.tributary.training.ParameterUpdate;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 
 /**
  * Trains, evaluates and asks a model of tables or pictures. The loss is the cross-entropy of
@@ -111,30 +109,23 @@ public final class TableEngine implements AutoCloseable {
       long seed,
       TrainingProgress progress) {
     int size = local.batchSize();
-    TableNetwork network = shared("training", size, new CounterRandom(seed, "dropout"));
+    TableNetwork network = shared("training", size, RowOrder.dropout(seed));
     float[] parameters = network.parameters;
 
     ParameterUpdate update =
         new ParameterUpdate(config.layout(), local, learningRate, weights).correctedBy(correction);
-    CounterRandom random = new CounterRandom(seed, "row order");
-    int[] order = IntStream.range(0, rows.count()).toArray();
+    RowOrder order = new RowOrder(rows.count(), seed);
 
     float[][] batch = new float[size][labelAt + 1];
     int steps = TrainingEngine.stepCount(rows.count(), local);
-    long rowsLeft = local.epochs() == null ? Long.MAX_VALUE : (long) rows.count() * local.epochs();
+    long rowsLeft = TrainingEngine.examplesRead(rows.count(), local);
 
     int[] chosen = new int[size];
     double lossSum = 0;
-    for (int step = 1, next = 0; step <= steps; step++, rowsLeft -= size) {
+    for (int step = 1; step <= steps; step++, rowsLeft -= size) {
       int n = (int) Math.min(size, rowsLeft);
       chosen = n == size ? chosen : new int[n];
-      for (int r = 0; r < n; r++) { // Fisher and Yates, only as far as rows are needed
-        int drawn = next + random.nextInt(order.length - next);
-        chosen[r] = order[drawn];
-        order[drawn] = order[next];
-        order[next] = chosen[r];
-        next = next + 1 == order.length ? 0 : next + 1;
-      }
+      order.draw(chosen);
       rows.source().read(chosen, batch);
       double loss = meanLoss(network, batch, n, local.classWeights());
       if (!Double.isFinite(loss)) {
@@ -225,7 +216,7 @@ public final class TableEngine implements AutoCloseable {
       double share =
           (classWeights == null ? 1.0 : classWeights.getOrDefault(classes.get((int) label), 1.0))
               / n;
-      mean += share * loss(outputs[r], label);
+      mean += share * Scores.loss(outputs[r], label, answer);
       for (int o = 0, c = answer.length - slope.length; o < slope.length; o++, c++) {
         slope[o] =
             (float)
@@ -236,19 +227,6 @@ public final class TableEngine implements AutoCloseable {
       }
     }
     return mean;
-  }
-
-  /** Computes the loss of one row, and leaves the model's answer in {@link #answer}. */
-  private double loss(float[] outputs, float label) {
-    answer[0] = 0; // of two classes the first has no output
-    for (int o = 0; o < outputs.length; o++) {
-      answer[answer.length - outputs.length + o] = outputs[o];
-    }
-    if (classes == null) {
-      return (answer[0] - label) * (answer[0] - label);
-    }
-    double own = answer[(int) label];
-    return softmax(answer) - own;
   }
 
   /**
@@ -277,11 +255,7 @@ public final class TableEngine implements AutoCloseable {
     TableNetwork network = shared("evaluation", size, null);
     float[][] batch = new float[size][labelAt + 1];
     float[][] outputs = null;
-    AnswerSums.Counter counter = new AnswerSums.Counter(answer.length);
-    double loss = 0;
-    double labels = 0;
-    double squares = 0;
-    long right = 0;
+    Scores scores = new Scores(answer.length);
     for (int r = 1; r <= rows.count(); r++) {
       int at = (r - 1) % size;
       if (at == 0) {
@@ -291,35 +265,18 @@ public final class TableEngine implements AutoCloseable {
         }
         outputs = network.forward(batch, n);
       }
-      float label = batch[at][labelAt];
-      loss += loss(outputs[at], label);
-      if (classes == null) {
-        labels += label;
-        squares += (double) label * label;
-      } else {
-        counter.add((int) label, answer);
-        right += AnswerSums.mostProbable(answer) == (int) label ? 1 : 0;
-      }
+      scores.add(outputs[at], batch[at][labelAt]);
       if (r % (config.image() == null ? REPORTED_ROWS : size) == 0 || r == rows.count()) {
         progress.accept(r);
       }
     }
-    if (!Double.isFinite(loss)) {
-      return new Evaluation(loss, rows.count(), 0, AnswerSums.NONE);
-    }
-    return new Evaluation(
-        loss,
-        rows.count(),
-        right,
-        classes == null
-            ? AnswerSums.of(List.of(), List.of(loss, labels, squares))
-            : counter.sums());
+    return scores.evaluation();
   }
 
   /** The probability of each class for a row, or its one number in the label's unit. */
   public double[] predict(float[] row) {
     answering = answering == null ? network(weights, 1, null) : answering;
-    double unused = loss(answering.forward(new float[][] {row}, 1)[0], 0);
+    double unused = Scores.loss(answering.forward(new float[][] {row}, 1)[0], 0, answer);
     if (classes != null) {
       return answer.clone();
     }

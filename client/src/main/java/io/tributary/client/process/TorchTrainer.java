@@ -1,0 +1,335 @@
+package io.tributary.client.process;
+
+import static io.tributary.common.config.UserErrorException.failed;
+
+import io.tributary.client.train.EvaluationTask;
+import io.tributary.client.train.LocalEvaluation;
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.PrivateData;
+import io.tributary.client.train.ProgramFile;
+import io.tributary.client.train.TaskControl;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.TrainingTask;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AttentionRules;
+import io.tributary.common.model.FeedForwardRules;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.PositionRules;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.training.Evaluation;
+import io.tributary.training.GpuCard;
+import io.tributary.training.TrainingEngine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Trains a site's texts and pictures with PyTorch, for cards that DL4J cannot use. The site's own
+ * trainer reads the data and plans, {@link Batches} sends what it would train on, and a process
+ * does the steps. So a job cannot tell which engine a site has.
+ *
+ * <p>Python runs the package {@code tributary_torch} straight from the jar of this class.
+ */
+public final class TorchTrainer implements LocalTrainer {
+  private static final Logger LOG = LoggerFactory.getLogger(TorchTrainer.class);
+  private static final String PACKAGE = "tributary_torch";
+  private static final String SOURCE = PACKAGE + "/__main__.py";
+  private static final String NAME = "pytorch";
+
+  /** How a container or a scheduler shows a process its cards. */
+  private static final List<String> PASSED_ON = List.of("CUDA_VISIBLE_DEVICES", "LD_LIBRARY_PATH");
+
+  private final ModelTrainer own;
+  private final boolean fallsBack;
+  private final Path exchange;
+  private final ProcessTrainer process;
+  private volatile String toldOfJob;
+
+  private TorchTrainer(ModelTrainer own, boolean fallsBack, Path exchange, ProcessTrainer process) {
+    this.own = own;
+    this.fallsBack = fallsBack;
+    this.exchange = exchange;
+    this.process = process;
+  }
+
+  /**
+   * Chooses a site's engine and says which. It asks PyTorch once, so that a site learns at its
+   * start what is missing.
+   *
+   * @param own closed with the result, or the result itself where DL4J trains all
+   * @param trainers the directory of a site's trainers; nothing is written before the first task
+   * @throws UserErrorException if the rules ask for PyTorch and it does not work
+   */
+  public static LocalTrainer choose(
+      EngineRules rules, ModelTrainer own, int threads, Path trainers) {
+    return rules.kind() == EngineRules.Kind.DL4J
+        ? own
+        : choose(rules, own, threads, trainers, GpuCard.installed(), TrainingEngine.builtForCuda());
+  }
+
+  static LocalTrainer choose(
+      EngineRules rules,
+      ModelTrainer own,
+      int threads,
+      Path trainers,
+      List<GpuCard> cards,
+      boolean dl4jHasCuda) {
+    boolean auto = rules.kind() == EngineRules.Kind.AUTO;
+    if (auto && (cards.isEmpty() || (dl4jHasCuda && cards.get(0).fitsDl4j()))) {
+      LOG.info(
+          "engine=dl4j by engine: auto, because {}",
+          cards.isEmpty() ? "no NVIDIA card is found" : "it can use " + cards.get(0).name());
+      return own;
+    }
+    String device = rules.device() != null ? rules.device() : cards.isEmpty() ? "cpu" : "cuda";
+    Path exchange = trainers.resolve(NAME).toAbsolutePath();
+    LOG.info("engine=pytorch package={} sha256={}: asking {}", PACKAGE, digest(), rules.python());
+    try {
+      ProcessTrainer process = process(rules, device, threads, exchange);
+      String found = greeting(process);
+      LOG.info(
+          "engine=pytorch {}{}",
+          found,
+          auto ? "; by engine: auto, because this DL4J cannot use " + cards.get(0).name() : "");
+      return new TorchTrainer(own, auto, exchange, process);
+    } catch (UserErrorException e) {
+      if (auto && !dl4jHasCuda) {
+        LOG.warn(
+            "engine=dl4j on the CPU by engine: auto, and {} stays unused: {}",
+            cards.get(0).name(),
+            e.getMessage());
+        return own;
+      }
+      own.close();
+      throw failed(
+          "engine is %s but PyTorch does not work on device %s: %s. See engine.python and engine.device in docs/gpu.md"
+              .formatted(rules.kind(), device, e.getMessage()),
+          e);
+    }
+  }
+
+  /**
+   * What PyTorch says that it is, once it has computed on a device.
+   *
+   * @throws UserErrorException with the reason if it cannot
+   */
+  public static String probe(EngineRules rules, String device) {
+    return greeting(process(rules, device, 1, Path.of(System.getProperty("java.io.tmpdir"))));
+  }
+
+  private static String greeting(ProcessTrainer process) {
+    try {
+      return process.greeting();
+    } catch (TaskRefusedException e) {
+      throw failed(e.getMessage().replace(ProcessTrainer.SAYS, ""), e);
+    }
+  }
+
+  /** The SHA-256 of the package's one file. */
+  public static String digest() {
+    try (InputStream source = TorchTrainer.class.getResourceAsStream("/" + SOURCE)) {
+      return Sha256.hex(source);
+    } catch (IOException e) {
+      throw failed(SOURCE + " cannot be read: unpack the archive again", e);
+    }
+  }
+
+  private static ProcessTrainer process(
+      EngineRules rules, String device, int threads, Path exchange) {
+    if (Path.of(rules.python()).isAbsolute() && !Files.isExecutable(Path.of(rules.python()))) {
+      throw failed("there is no program " + rules.python());
+    }
+    Path jar;
+    try {
+      jar = Path.of(TorchTrainer.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    } catch (URISyntaxException | RuntimeException e) {
+      throw failed("the client's jar is no file, so Python cannot read " + PACKAGE + " in it", e);
+    }
+    List<String> command = new ArrayList<>(List.of(rules.python(), "-B"));
+    command.add(jar.resolve(PACKAGE).toString());
+    command.addAll(
+        List.of("--device=" + device, "--threads=" + threads, "--precision=" + rules.precision()));
+    if (rules.compile()) {
+      command.add("--compile");
+    }
+    Map<String, String> environment = new TreeMap<>(System.getenv());
+    environment.keySet().retainAll(PASSED_ON);
+    environment.put("OMP_NUM_THREADS", Integer.toString(threads));
+    environment.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID"); // as the driver counts
+    // Compiled code is executed: it must not lie where other users can write.
+    environment.put("TORCHINDUCTOR_CACHE_DIR", exchange.resolve("compiled").toString());
+    environment.putAll(rules.environment());
+    return new ProcessTrainer(
+        NAME,
+        ProgramFile.of(Files.isDirectory(jar) ? jar.resolve(SOURCE) : jar),
+        ProcessCommand.of(command, jar.getParent(), environment, System.getenv()),
+        rules.limits().ofProcess(),
+        exchange,
+        System::nanoTime);
+  }
+
+  /** What the package lacks for a model, in the job's words; null if nothing. */
+  static String missing(ModelConfig model) {
+    if (model instanceof TableConfig table) {
+      return table.image() == null ? "models of tables (data.features)" : null;
+    }
+    if (!(model instanceof TransformerConfig text)) {
+      return "model.recurrent";
+    }
+    List<String> missing = new ArrayList<>();
+    PositionRules.Kind position = text.position().kind();
+    if (text.stack() == Stack.ENCODER_DECODER) {
+      missing.add("model.stack " + text.stack());
+    }
+    if (position == PositionRules.Kind.RELATIVE || position == PositionRules.Kind.SINUSOIDAL) {
+      missing.add("model.position.kind " + position);
+    }
+    if (text.attention().kind() == AttentionRules.Kind.LATENT) {
+      missing.add("model.attention.kind latent");
+    }
+    if (text.attention().pattern() != AttentionRules.Pattern.FULL) {
+      missing.add("model.attention.pattern " + text.attention().pattern());
+    }
+    if (text.feedForward().kind() == FeedForwardRules.Kind.EXPERTS) {
+      missing.add("model.feed-forward.kind experts");
+    }
+    if (text.predictedTokens() > 1) {
+      missing.add("model.head.predicted-tokens above 1");
+    }
+    return missing.isEmpty() ? null : String.join(", ", missing);
+  }
+
+  /**
+   * Whether PyTorch trains a job.
+   *
+   * @throws TaskRefusedException if it cannot, and the site has not left the choice open
+   */
+  private boolean takes(JobSpec job) {
+    String missing =
+        job.protectsRecords()
+            ? "privacy.protect record, because nobody can check the gradients of another process"
+            : missing(job.modelConfig());
+    if (missing != null && !fallsBack) {
+      throw new TaskRefusedException(
+          ("this site has engine: pytorch, which lacks %s. The site must state engine: auto or"
+                  + " engine: dl4j for this job")
+              .formatted(missing));
+    }
+    if (missing != null && !job.name().equals(toldOfJob)) {
+      toldOfJob = job.name();
+      LOG.info(
+          "job={} engine=dl4j by engine: auto, because PyTorch's lacks {}", job.name(), missing);
+    }
+    return missing == null;
+  }
+
+  @Override
+  public LocalPlan plan(JobSpec job) {
+    var unusedOrRefused = takes(job);
+    return own.plan(job);
+  }
+
+  @Override
+  public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+    var unusedOrRefused = takes(job);
+    return own.check(job, policy);
+  }
+
+  @Override
+  public PrivateData records(JobSpec job) {
+    var unusedOrRefused = takes(job);
+    return own.records(job);
+  }
+
+  @Override
+  public LocalUpdate train(TrainingTask task, TaskControl control) {
+    JobSpec job = task.job();
+    if (!takes(job)) {
+      return own.train(task, control);
+    }
+    Map<String, Double> metrics = new LinkedHashMap<>();
+    if (job.trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
+      EvaluationTask before = new EvaluationTask(job, task.round(), task.weights());
+      metrics.put(JobSpec.HELD_OUT_ACCURACY, evaluated(before, control, all -> 0).accuracy());
+    }
+    process.feed(new Batches(own, task));
+    LocalUpdate update = process.train(task, control);
+    metrics.putAll(update.metrics());
+    return new LocalUpdate(update.delta(), update.exampleCount(), metrics);
+  }
+
+  @Override
+  public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
+    return takes(task.job())
+        ? ModelTrainer.reported(task.job(), evaluated(task, control, all -> all))
+        : own.evaluate(task, control);
+  }
+
+  /**
+   * Evaluates in the process, which counts batches.
+   *
+   * @param counted what the task counts of so many predictions
+   */
+  private Evaluation evaluated(
+      EvaluationTask task, TaskControl control, LongUnaryOperator counted) {
+    Batches batches = new Batches(own, task.job());
+    long all = counted.applyAsLong(batches.examples());
+    process.feed(batches);
+    LocalEvaluation said =
+        process.evaluate(
+            task,
+            new TaskControl() {
+              @Override
+              public void progress(long done, long total) {
+                control.progress(total == 0 ? 0 : done * all / total, total == 0 ? 0 : all);
+              }
+
+              @Override
+              public void checkNotCancelled() {
+                control.checkNotCancelled();
+              }
+            });
+    try {
+      return batches.scored(exchange, said.lossTotal());
+    } catch (IOException | BrokenProtocolException e) {
+      LOG.error("trainer={} its answers cannot be read: {}", NAME, e.toString());
+      throw new TaskRefusedException("this site's trainer gave no answers that can be read", e);
+    }
+  }
+
+  @Override
+  public void equip(JobSpec job, Path directory) throws IOException {
+    own.equip(job, directory);
+  }
+
+  @Override
+  public Optional<TableConfig> scaledHere(JobSpec job) {
+    return own.scaledHere(job);
+  }
+
+  @Override
+  public void close() {
+    process.close();
+    own.close();
+  }
+}
