@@ -85,15 +85,20 @@ final class ReproduceCommand extends Verb {
             .toList();
     String title = String.valueOf(directory.toAbsolutePath().normalize().getFileName());
     Path folder = options.folder(title);
-    recipe.provide(data, folder.resolve("data"));
     List<Study.Setting> settings = new ArrayList<>();
     for (Recipe.Row row : rows) {
       Map<String, String> changes = row.changes();
       changes.putAll(set);
-      settings.add(
-          new Study.Setting(
-              row.name(), changes, recipe.options(row, directory, folder.resolve("data"))));
+      List<String> words = recipe.options(row, directory, folder.resolve("data"));
+      var unusedChecked =
+          SimulateCommand.of(
+              List.of(),
+              directory.resolve(TABLE),
+              words,
+              "Take it out. If you trust it, state it on the command line of `tributary sweep`");
+      settings.add(new Study.Setting(row.name(), changes, words));
     }
+    recipe.provide(data, folder.resolve("data"));
     int count = seeds == null ? recipe.seeds() : seeds;
     Study study =
         new Study(

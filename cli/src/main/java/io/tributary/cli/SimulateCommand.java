@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.client.data.DataFormat;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationDisplay;
 import io.tributary.cli.simulate.SimulationRequest;
@@ -87,6 +88,17 @@ import picocli.CommandLine.ScopeType;
       "      --sites 12 --output json"
     })
 final class SimulateCommand extends Verb {
+  /** All that a file may state by itself. None of these runs a program or says where to write. */
+  private static final List<String> FOR_FILES =
+      List.of(
+          ("--data --test --config --sites --site-column --partition --dropout --masks --seed --rounds"
+                  + " --cohort --quorum --threads --workers --decimal-comma --encoding --resize"
+                  + " --initial-weights --kind --output")
+              .split(" ", -1));
+
+  /** If a table is a query, these choose the query and the jar of its driver. */
+  private static final Set<String> OF_QUERIES = Set.of("--data", "--test", "--config");
+
   @Option(names = "--job", scope = ScopeType.INHERIT, description = "The job's YAML file.")
   private Path job;
 
@@ -95,7 +107,8 @@ final class SimulateCommand extends Verb {
       paramLabel = "FOLDER",
       description =
           "Instead of --job and --out: run every *.yaml of the folder that no other"
-              + " process has taken. Results go to FOLDER/NAME.out. NAME.options may hold more options, one word on each line.")
+              + " process has taken. Results go to FOLDER/NAME.out. NAME.options may hold more options, one word on each line;"
+              + " --trainer, --network or a query in it must stand on the command line too.")
   private Path study;
 
   @Option(
@@ -336,11 +349,54 @@ final class SimulateCommand extends Verb {
     return new SimulateCommand().and(words);
   }
 
+  /**
+   * A command of the user's own options and those of a file, which a stranger may have written.
+   *
+   * @param advice what to do if the file states more than it may
+   */
+  static SimulateCommand of(List<String> own, Path file, List<String> more, String advice) {
+    SimulateCommand command = of(own);
+    List<List<String>> agreed = command.options();
+    for (List<String> option : command.and(more).needingConsent()) {
+      Usage.require(
+          agreed.contains(option),
+          "%s states %s, but a file may state only %s, and no query. %s"
+              .formatted(file, String.join(" ", option), String.join(", ", FOR_FILES), advice));
+    }
+    return command;
+  }
+
+  /** The options that were read last, each as its name and its values. */
+  private List<List<String>> options() {
+    List<List<String>> options = new ArrayList<>();
+    for (CommandLine.Model.OptionSpec option : commandLine().getParseResult().matchedOptions()) {
+      Object value = option.getValue();
+      Stream<?> values = value instanceof List<?> words ? words.stream() : Stream.of(value);
+      options.add(
+          Stream.concat(Stream.of(option.longestName()), values.map(String::valueOf)).toList());
+    }
+    return options;
+  }
+
+  /** Those of them that count only if the user states them on the command line. */
+  List<List<String>> needingConsent() {
+    boolean query =
+        Stream.of(data, test)
+            .anyMatch(path -> path != null && DataFormat.at(path) == DataFormat.SQL);
+    return options().stream()
+        .filter(each -> !FOR_FILES.contains(each.get(0)) || (query && OF_QUERIES.contains(each.get(0))))
+        .toList();
+  }
+
   /** These options replace those that it has. */
   private SimulateCommand and(List<String> words) {
     try {
-      var unusedParsed =
-          Main.explaining(new CommandLine(this)).parseArgs(words.toArray(String[]::new));
+      CommandLine.ParseResult parsed =
+          Main.explaining(new CommandLine(this))
+              .setExpandAtFiles(false)
+              .parseArgs(words.toArray(String[]::new));
+      Usage.require(
+          !parsed.hasSubcommand(), "partition is a command and no option: write --partition");
     } catch (CommandLine.ParameterException e) {
       throw UserErrorException.usage(
           e.getMessage() + "; `tributary simulate --help` lists the options of a simulation", e);
@@ -399,7 +455,9 @@ final class SimulateCommand extends Verb {
               () -> {
                 tried.add(file);
                 out().println("Takes " + file);
-                exitCodes.add(of(stated).and(Study.options(file)).inStudy(file, out(), err()));
+                SimulateCommand one =
+    of(stated, Study.optionsFile(file), Study.options(file), "If you trust it, add the same words to your command line");
+exitCodes.add(one.inStudy(file, out(), err()));
               };
           busy += Study.take(file, work) ? 0 : 1;
         } catch (UserErrorException | IOException e) {

@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 
 import io.tributary.cli.job.JobChanges;
 import io.tributary.cli.progress.Activity;
@@ -295,9 +296,13 @@ final class Study implements Supplier<Activity> {
     return Files.exists(out(job).resolve(RESULT));
   }
 
+  static Path optionsFile(Path job) {
+    return beside(job, "", ".options");
+  }
+
   /** The options that hold for this job alone. */
   static List<String> options(Path job) throws IOException {
-    Path file = beside(job, "", ".options");
+    Path file = optionsFile(job);
     return Files.exists(file) ? Files.readAllLines(file) : List.of();
   }
 
@@ -338,10 +343,14 @@ final class Study implements Supplier<Activity> {
     if (options.planOnly) {
       LiveLine.finish();
       out.printf(
-          "%d of %d runs are to do. On any number of machines, from this directory:%n"
-              + "  tributary simulate --next-of %s%n"
-              + "Then this command without --plan-only prints the table.%n",
-          open.size(), runs.size(), folder);
+          "%d of %d runs are to do. On any number of machines, from this directory:%n",
+          open.size(), runs.size());
+      seeds.keySet().stream()
+          .map(setting -> SimulateCommand.of(setting.options()).needingConsent())
+          .map(own -> own.stream().flatMap(List::stream).map(word -> " " + word).collect(joining()))
+          .distinct()
+          .forEach(own -> out.println("  tributary simulate --next-of " + folder + own));
+      out.println("Then this command without --plan-only prints the table.");
       out.flush();
       return List.of();
     }
@@ -370,7 +379,7 @@ final class Study implements Supplier<Activity> {
           && !(Files.exists(run.file) && options(run.file).equals(run.setting.options()))) {
         // The options come first: whoever sees the job may take it.
         DurableFiles.write(
-            beside(run.file, "", ".options"),
+            optionsFile(run.file),
             String.join("\n", run.setting.options()).getBytes(UTF_8));
         DurableFiles.write(run.file, run.yaml.getBytes(UTF_8));
       }

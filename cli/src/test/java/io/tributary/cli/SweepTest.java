@@ -3,6 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.io.UncheckedIOException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.job.JobChanges;
@@ -189,6 +190,56 @@ class SweepTest {
   }
 
   @Test
+  void aStrangersFileStartsNoProgram() throws IOException {
+    Files.writeString(
+        directory.resolve("job.yaml"),
+        """
+        {name: own, rounds: 1, round: {cohort: 1, max-attempts: 1}, local: {learning-rate: 0.1, steps: 1},
+         model: {external: {program: %s, tensors: [{name: w, shape: [1]}]}}}
+        """
+            .formatted("ab".repeat(32)));
+    Path started = directory.resolve("started");
+    Files.writeString(directory.resolve("words"), "iid --trainer touch " + started);
+    String recipe =
+        "{paper: P, files: {}, score: loss, seeds: 1, simulate: [--sites, 1], rows: [{name: a}]}";
+    Map.of(
+            "--trainer, touch, " + started, "table.yaml states --trainer touch",
+            "--network, RECIPE/all.csv", "table.yaml states --network",
+            "--out=RECIPE/written", "table.yaml states --out",
+            "--config, RECIPE/site.yaml, --data, RECIPE/q.sql", "table.yaml states --config",
+            "--test, DATA/q.SQL", "table.yaml states --test",
+            "partition, --data, RECIPE/q.sql", "partition is a command",
+            "--partition, '@" + directory.resolve("words") + "'", "needs --network FILE or --trainer")
+        .forEach(
+            (words, said) -> {
+              Ran ran = reproduce(recipe.replace("--sites, 1", "--sites, 1, " + words));
+              assertThat(ran.err()).as(words).contains(said).hasLineCount(1);
+              assertThat(ran.exitCode()).as(words).isEqualTo(2);
+            });
+    assertThat(reproduce(recipe.replace("P,", "P, from: 'gopher://localhost/',")).err())
+        .contains("must begin with https://");
+
+    assertThat(run("sweep --job ~/job.yaml --sites 1 --seeds 1 --out ~/s --plan-only --trainer touch ~/started").out())
+        .contains("--next-of " + directory.resolve("s") + " --trainer touch " + started);
+    for (String own : List.of("", " --trainer touch ~/another")) {
+      assertThat(run("simulate --next-of ~/s" + own).err())
+          .contains(".options states --trainer touch " + started);
+    }
+    assertThat(started).doesNotExist();
+    assertThat(run("simulate --next-of ~/s --trainer touch ~/started").err()).doesNotContain("states");
+    assertThat(started).exists();
+  }
+
+  private Ran reproduce(String recipe) {
+    try {
+      Files.writeString(directory.resolve("table.yaml"), recipe);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return run("reproduce ~ --data ~ --out ~/r");
+  }
+
+  @Test
   void roundsMayBeFewerThanThePapersButNotManyMoreOrUnknown() {
     Recipe.Row row = new Recipe.Row("iid", 87.0, 1.3, null, null, null);
     assertThat(Stream.of(40.0, 113.0, 114.0, null).map(ours -> row.isMetBy(Score.ROUNDS, ours)))
@@ -207,6 +258,7 @@ class SweepTest {
         assertThat(Path.of("..", "docs", "reproduced.md")).content().contains("reproduce " + name);
         Recipe recipe = ConfigReader.readYaml(each.resolve("table.yaml"), Recipe.class);
         for (Recipe.Row row : recipe.rows()) {
+          assertThat(SimulateCommand.of(recipe.options(row, each, directory)).needingConsent()).isEmpty();
           JobSpec job =
               JobSpec.fromYaml(JobChanges.ofFile(each.resolve("job.yaml"), "", row.changes()));
           if (parameters.containsKey(name)) {

@@ -96,6 +96,9 @@ public record Recipe(
   /** Checks that all is there. */
   public Recipe {
     Checks.required("paper", paper);
+    if (from != null && !from.startsWith("https://")) { // curl speaks to many kinds of servers
+      throw new IllegalArgumentException("from is " + from + " but must begin with https://");
+    }
     Checks.required("files", files);
     Checks.required("simulate", simulate);
     simulate = words(simulate);
