@@ -2,6 +2,7 @@ package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
@@ -371,6 +372,17 @@ class BadInputTest {
         .filter(word -> word.startsWith("examples/"))
         .forEach(file -> assertThat(Path.of("..", file)).exists());
     command.getSubcommands().values().forEach(BadInputTest::copiesWell);
+  }
+
+  @Test
+  void aHelpShowsDefaultsAsTheUserWritesThem() {
+    List<CommandLine> commands = new ArrayList<>(List.of(Main.commandLine()));
+    for (int i = 0; i < commands.size(); i++) {
+      commands.addAll(commands.get(i).getSubcommands().values());
+      assertThat(commands.get(i).getUsageMessage())
+          .doesNotContainPattern("Default:\\s+([A-Z_]{2,}|null)\\.(\\s|$)");
+    }
+    assertThat(commands).hasSizeGreaterThan(50);
   }
 
   @Test
