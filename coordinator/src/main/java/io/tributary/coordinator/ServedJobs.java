@@ -778,16 +778,6 @@ final class ServedJobs implements Jobs {
    * second time when the job is taken up now.
    */
   private CompletableFuture<Void> examine(JobRow row) {
-    int round = ledger.head(row.runId()).map(ModelRow::round).orElse(0) + 1;
-    Optional<Path> key = CoordinatorHome.job(home, row.name()).oldSpoolKey(round);
-    if (key.isPresent()) { // its updates are sound, but would look damaged and might be discarded
-      return CompletableFuture.failedFuture(
-          refused(
-              ("job %s cannot go on: the updates of round %d are enciphered (%s exists), and this"
-                      + " version cannot read them: finish the round with the version before. Nothing"
-                      + " was changed")
-                  .formatted(row.name(), round, key.get())));
-    }
     Stores stores = stores(row);
     CompletableFuture<Void> sound =
         CompletableFuture.allOf(

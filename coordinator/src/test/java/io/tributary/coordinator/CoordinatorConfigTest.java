@@ -109,12 +109,4 @@ class CoordinatorConfigTest {
     assertThat(read(tls).withKeptSpools().spool().keep()).isTrue();
   }
 
-  @Test
-  void saysWhatReplacesTheEncryptionOfSpools() {
-    String tls = "home: h\ntls: {directory: d}\n";
-    assertThatThrownBy(() -> read(tls + "spool: {encrypt: true}\n"))
-        .hasMessageContainingAll("spool.encrypt", "privacy.masked: true", "disk encryption");
-    assertThatThrownBy(() -> read(tls + "spool: {wrapping-key: k}\n"))
-        .hasMessageContainingAll("spool.wrapping-key", "privacy.masked: true", "disk encryption");
-  }
 }

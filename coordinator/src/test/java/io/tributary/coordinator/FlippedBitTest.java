@@ -107,22 +107,6 @@ class FlippedBitTest {
             "Restore ledger.db");
   }
 
-  @Test
-  void anOpenRoundThatAnEarlierVersionEncipheredIsRefusedAndNotDiscarded() throws IOException {
-    String key =
-        "runs/%s/keys/%d.key".formatted(KilledCoordinator.JOB, KilledCoordinator.OPEN_ROUND);
-    Map<String, ByteString> old = new TreeMap<>(left);
-    old.replaceAll(
-        (file, bytes) ->
-            file.endsWith(".part") ? ByteString.copyFrom(new byte[bytes.size()]) : bytes);
-    old.put(key, ByteString.copyFrom(new byte[64]));
-    for (StartOptions options : List.of(StartOptions.DEFAULT, DISCARDING)) {
-      UserErrorException refusal = refused(old, options);
-      assertThat(refusal.kind().exitCode()).isEqualTo(3);
-      assertThat(refusal).hasMessageContainingAll(key, "finish the round with the version before");
-    }
-  }
-
   private static void flip(int from, int to) throws IOException {
     List<String> files = left.keySet().stream().filter(file -> !left.get(file).isEmpty()).toList();
     for (int seed = from; seed < to; seed++) {

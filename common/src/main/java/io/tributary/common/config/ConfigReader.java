@@ -59,12 +59,6 @@ public final class ConfigReader {
   private static final Map<String, String> TELLTALES =
       Map.of("coordinator", "a site's", "listen", "a coordinator's", "rounds", "a job's");
 
-  /** What keys were called before 0.1.0, for who has an old file. */
-  private static final Map<String, String> RENAMED = Map.of("task", "objective");
-
-  /** Keys of the encryption of spools, which earlier versions had. */
-  private static final Set<String> SPOOL_ENCRYPTION = Set.of("spool.encrypt", "spool.wrapping-key");
-
   private static final int MAX_NESTING = 32;
 
   private static final ObjectMapper YAML = configure(YAMLMapper.builder(yamlFactory())).build();
@@ -226,13 +220,6 @@ public final class ConfigReader {
       return "write a space behind the colon";
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";
-    } else if (SPOOL_ENCRYPTION.contains(group + key)) {
-      return "spools are not encrypted any more. Take the key out, and use masked jobs"
-          + " (privacy.masked: true) or disk encryption";
-    }
-    String renamed = RENAMED.get(group + key);
-    if (renamed != null && known.containsKey(renamed)) {
-      return "it is called " + renamed + " now";
     }
     return ClosestName.of(key, known.keySet())
         .map(name -> "did you mean " + group + name + "?")

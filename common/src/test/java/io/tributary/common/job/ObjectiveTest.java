@@ -123,9 +123,4 @@ class ObjectiveTest {
         .hasMessageContaining("objective infilling does not use it");
   }
 
-  @Test
-  void theKeysFormerNameIsAnErrorThatNamesTheNewOne() {
-    assertThatThrownBy(() -> read("gpt-tiny", "task: language-model"))
-        .hasMessageContaining("unknown key task: it is called objective now");
-  }
 }

@@ -48,15 +48,6 @@ public record JobDirectory(Path root) {
     return root.resolve("spool");
   }
 
-  /** Returns the key file of a round whose updates an earlier version enciphered, open or kept. */
-  public Optional<Path> oldSpoolKey(int round) {
-    return Stream.of(
-            root.resolve("keys").resolve(round + ".key"),
-            SpoolUploadStore.keptRound(kept(), round).resolve("round.key"))
-        .filter(Files::exists)
-        .findFirst();
-  }
-
   /** Returns where folded updates are kept for replay; made when the first is. */
   public Path kept() {
     return root.resolve("kept");

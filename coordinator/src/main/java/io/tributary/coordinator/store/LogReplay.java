@@ -310,13 +310,6 @@ public final class LogReplay {
       throw new NotReplayable(
           file + " has " + Files.size(file) + " bytes but had " + row.totalBytes());
     }
-    Optional<Path> key = directory.oldSpoolKey(row.round());
-    if (key.isPresent()) {
-      throw new NotReplayable(
-          "its updates are enciphered ("
-              + key.get()
-              + " exists), and this version cannot read them: replay it with the version before");
-    }
     Digest actual = Manifest.of(file, row.chunkBytes()).digest();
     if (!actual.equals(folded.updateDigest())) {
       throw new NotReplayable(

@@ -340,21 +340,6 @@ class LogReplayTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"kept/3/round.key", "keys/3.key"})
-  void aRoundThatAnEarlierVersionEncipheredIsNotReplayable(String name) throws IOException {
-    train();
-    Path key = directory.root().resolve(name);
-    Files.createDirectories(key.getParent());
-    Files.write(key, new byte[64]);
-    List<LogReplay.Round> rounds = replay();
-    assertThat(rounds)
-        .extracting(LogReplay.Round::outcome)
-        .containsExactly(
-            Outcome.REPRODUCED, Outcome.REPRODUCED, Outcome.REPRODUCED, Outcome.NOT_REPLAYABLE);
-    assertThat(rounds.get(3).detail()).contains(key + " exists", "with the version before");
-  }
-
   @Test
   void saysWhichUpdateIsMissingOrChangedAndGoesOnFromThePublishedModel() throws IOException {
     train();
