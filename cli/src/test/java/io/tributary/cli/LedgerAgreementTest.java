@@ -3,6 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.AfterEach;
 import com.google.protobuf.ByteString;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
@@ -26,7 +27,7 @@ import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
-import io.tributary.coordinator.ledger.MemoryLedger;
+import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
@@ -69,7 +70,7 @@ class LedgerAgreementTest {
           "",
           SignedJob.PSEUDONYM_KEY,
           Instant.parse("2026-01-01T00:00:00Z"));
-  private Ledger ledger = new MemoryLedger();
+  private Ledger ledger;
 
   /** What is put into the rows of round 1; the log says weight 100 of north and south. */
   private long weightInRow = 100;
@@ -83,6 +84,12 @@ class LedgerAgreementTest {
     new CertificateAuthority(pki, Clock.systemUTC(), Validity.DEFAULT).init(HostNames.LOCAL, false);
     verifier = new CertifiedVerifier(TlsMaterial.loadRoot(pki.resolve("ca.pem")));
     signed = SignedJob.of(pki, 1, Digest.sha256(JOB.toJson()));
+    ledger = SqliteLedger.open(pki.resolve("ledger.db"), pki.resolve("native"));
+  }
+
+  @AfterEach
+  void close() {
+    ledger.close();
   }
 
   private LogEntry entry(int sequence) throws StatementException {

@@ -69,7 +69,7 @@ import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
-import io.tributary.coordinator.ledger.MemoryLedger;
+import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
 import java.io.IOException;
@@ -116,7 +116,7 @@ class MaskedJobTest {
   private static final class Time extends VirtualTime implements Timer {}
 
   private final Time time = new Time();
-  private final MemoryLedger ledger = new MemoryLedger();
+  private SqliteLedger ledger;
   private final Map<String, ClientCore> clients = new HashMap<>();
   private final Map<String, WireConnection> toSite = new HashMap<>();
   private final List<Envelope> said = new ArrayList<>(); // by sites
@@ -137,12 +137,14 @@ class MaskedJobTest {
 
   @BeforeEach
   void listen() {
+    ledger = SqliteLedger.open(directory.resolve("ledger.db"), directory.resolve("native"));
     log.start();
     ((Logger) LoggerFactory.getLogger("io.tributary")).addAppender(log);
   }
 
   @AfterEach
   void noDefectWasLogged() {
+    ledger.close();
     ((Logger) LoggerFactory.getLogger("io.tributary")).detachAppender(log);
     assertThat(log.list).noneMatch(line -> line.getThrowableProxy() != null);
   }

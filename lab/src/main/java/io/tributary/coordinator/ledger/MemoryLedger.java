@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A {@link Ledger} in memory, for simulated jobs and tests.
+ * A {@link Ledger} in memory, for the fault simulator and the coordinator's tests. It is not
+ * shipped. It stands in the coordinator's package for {@code OrderRules}.
  *
  * <p>It lives as long as the object: closing does nothing, so that a simulated process can die and
  * another one start on the same ledger.
