@@ -1,9 +1,9 @@
 package io.tributary.cli;
 
-import io.tributary.client.data.DataFormat;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationDisplay;
 import io.tributary.cli.simulate.SimulationRequest;
+import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
@@ -369,7 +369,14 @@ final class SimulateCommand extends Verb {
   /** The options that were read last, each as its name and its values. */
   private List<List<String>> options() {
     List<List<String>> options = new ArrayList<>();
-    for (CommandLine.Model.OptionSpec option : commandLine().getParseResult().matchedOptions()) {
+    List<CommandLine.Model.OptionSpec> read =
+        new ArrayList<>(commandLine().getParseResult().matchedOptions());
+    for (CommandLine.Model.OptionSpec option : commandLine().getCommandSpec().options()) {
+      if (option.parameterConsumer() != null && option.getValue() != null) {
+        read.add(option); // picocli does not count --trainer as matched
+      }
+    }
+    for (CommandLine.Model.OptionSpec option : read) {
       Object value = option.getValue();
       Stream<?> values = value instanceof List<?> words ? words.stream() : Stream.of(value);
       options.add(
@@ -384,7 +391,8 @@ final class SimulateCommand extends Verb {
         Stream.of(data, test)
             .anyMatch(path -> path != null && DataFormat.at(path) == DataFormat.SQL);
     return options().stream()
-        .filter(each -> !FOR_FILES.contains(each.get(0)) || (query && OF_QUERIES.contains(each.get(0))))
+        .filter(
+            each -> !FOR_FILES.contains(each.get(0)) || (query && OF_QUERIES.contains(each.get(0))))
         .toList();
   }
 
@@ -456,8 +464,12 @@ final class SimulateCommand extends Verb {
                 tried.add(file);
                 out().println("Takes " + file);
                 SimulateCommand one =
-    of(stated, Study.optionsFile(file), Study.options(file), "If you trust it, add the same words to your command line");
-exitCodes.add(one.inStudy(file, out(), err()));
+                    of(
+                        stated,
+                        Study.optionsFile(file),
+                        Study.options(file),
+                        "If you trust it, add the same words to your command line");
+                exitCodes.add(one.inStudy(file, out(), err()));
               };
           busy += Study.take(file, work) ? 0 : 1;
         } catch (UserErrorException | IOException e) {

@@ -379,8 +379,7 @@ final class Study implements Supplier<Activity> {
           && !(Files.exists(run.file) && options(run.file).equals(run.setting.options()))) {
         // The options come first: whoever sees the job may take it.
         DurableFiles.write(
-            optionsFile(run.file),
-            String.join("\n", run.setting.options()).getBytes(UTF_8));
+            optionsFile(run.file), String.join("\n", run.setting.options()).getBytes(UTF_8));
         DurableFiles.write(run.file, run.yaml.getBytes(UTF_8));
       }
     }

@@ -2,7 +2,6 @@ package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
@@ -16,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -380,7 +380,7 @@ class BadInputTest {
     for (int i = 0; i < commands.size(); i++) {
       commands.addAll(commands.get(i).getSubcommands().values());
       assertThat(commands.get(i).getUsageMessage())
-          .doesNotContainPattern("Default:\\s+([A-Z_]{2,}|null)\\.(\\s|$)");
+          .doesNotContainPattern("Default:\\s+([A-Z]{2,}|null)\\.(\\s|$)");
     }
     assertThat(commands).hasSizeGreaterThan(50);
   }

@@ -3,7 +3,6 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import java.io.UncheckedIOException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.job.JobChanges;
@@ -16,6 +15,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -203,13 +203,20 @@ class SweepTest {
     String recipe =
         "{paper: P, files: {}, score: loss, seeds: 1, simulate: [--sites, 1], rows: [{name: a}]}";
     Map.of(
-            "--trainer, touch, " + started, "table.yaml states --trainer touch",
-            "--network, RECIPE/all.csv", "table.yaml states --network",
-            "--out=RECIPE/written", "table.yaml states --out",
-            "--config, RECIPE/site.yaml, --data, RECIPE/q.sql", "table.yaml states --config",
-            "--test, DATA/q.SQL", "table.yaml states --test",
-            "partition, --data, RECIPE/q.sql", "partition is a command",
-            "--partition, '@" + directory.resolve("words") + "'", "needs --network FILE or --trainer")
+            "--trainer, touch, " + started,
+            "table.yaml states --trainer touch",
+            "--network, RECIPE/all.csv",
+            "table.yaml states --network",
+            "--out=RECIPE/written",
+            "table.yaml states --out",
+            "--config, RECIPE/site.yaml, --data, RECIPE/q.sql",
+            "table.yaml states --config",
+            "--test, DATA/q.SQL",
+            "table.yaml states --test",
+            "partition, --data, RECIPE/q.sql",
+            "partition is a command",
+            "--partition, '@" + directory.resolve("words") + "'",
+            "needs --network FILE or --trainer")
         .forEach(
             (words, said) -> {
               Ran ran = reproduce(recipe.replace("--sites, 1", "--sites, 1, " + words));
@@ -219,14 +226,17 @@ class SweepTest {
     assertThat(reproduce(recipe.replace("P,", "P, from: 'gopher://localhost/',")).err())
         .contains("must begin with https://");
 
-    assertThat(run("sweep --job ~/job.yaml --sites 1 --seeds 1 --out ~/s --plan-only --trainer touch ~/started").out())
+    assertThat(
+            run("sweep --job ~/job.yaml --sites 1 --seeds 1 --out ~/s --plan-only --trainer touch ~/started")
+                .out())
         .contains("--next-of " + directory.resolve("s") + " --trainer touch " + started);
     for (String own : List.of("", " --trainer touch ~/another")) {
       assertThat(run("simulate --next-of ~/s" + own).err())
           .contains(".options states --trainer touch " + started);
     }
     assertThat(started).doesNotExist();
-    assertThat(run("simulate --next-of ~/s --trainer touch ~/started").err()).doesNotContain("states");
+    assertThat(run("simulate --next-of ~/s --trainer touch ~/started").err())
+        .doesNotContain("states");
     assertThat(started).exists();
   }
 
@@ -258,7 +268,8 @@ class SweepTest {
         assertThat(Path.of("..", "docs", "reproduced.md")).content().contains("reproduce " + name);
         Recipe recipe = ConfigReader.readYaml(each.resolve("table.yaml"), Recipe.class);
         for (Recipe.Row row : recipe.rows()) {
-          assertThat(SimulateCommand.of(recipe.options(row, each, directory)).needingConsent()).isEmpty();
+          assertThat(SimulateCommand.of(recipe.options(row, each, directory)).needingConsent())
+              .isEmpty();
           JobSpec job =
               JobSpec.fromYaml(JobChanges.ofFile(each.resolve("job.yaml"), "", row.changes()));
           if (parameters.containsKey(name)) {

@@ -108,5 +108,4 @@ class CoordinatorConfigTest {
     assertThat(read(tls + "spool: {keep: true}\n").spool().keep()).isTrue();
     assertThat(read(tls).withKeptSpools().spool().keep()).isTrue();
   }
-
 }

@@ -122,5 +122,4 @@ class ObjectiveTest {
     assertThatThrownBy(() -> read("t5-tiny", "data: {classes: [ham, spam]}"))
         .hasMessageContaining("objective infilling does not use it");
   }
-
 }

@@ -4,11 +4,8 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * One job's files. What counts is in the ledger; here are blobs, and copies for people.
