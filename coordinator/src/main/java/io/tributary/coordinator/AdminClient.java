@@ -22,6 +22,7 @@ import io.tributary.common.wire.WireClient;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -218,6 +219,9 @@ public final class AdminClient implements JobReader {
         JsonNode body = Json.MAPPER.readTree(answer == null ? NOTHING : answer.readAllBytes());
         if (code / 100 != 2) {
           throw said(code, body);
+        }
+        if (body.isMissingNode()) { // the JDK takes a closed connection for the body's end
+          throw new EOFException("its answer broke off");
         }
         return body;
       }

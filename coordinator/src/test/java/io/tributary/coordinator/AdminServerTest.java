@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -11,6 +12,7 @@ import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -229,6 +231,29 @@ class AdminServerTest {
     assertThatThrownBy(() -> new AdminClient(home.resolve("other")).status())
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("no coordinator runs in home");
+  }
+
+  @Test
+  void theClientSaysThatACoordinatorHasEndedBetweenHeadAndBody() throws IOException {
+    HttpServer ending =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    ending.createContext(
+        "/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 100);
+          exchange.getResponseBody().flush();
+          throw new IOException("the server closes the connection now");
+        });
+    ending.start();
+    try {
+      Files.writeString(
+          home.resolve("endpoint.json"), "{\"adminPort\":" + ending.getAddress().getPort() + "}");
+      assertThatThrownBy(() -> new AdminClient(home).status())
+          .isInstanceOf(UserErrorException.class)
+          .hasMessageContaining("does not answer");
+    } finally {
+      ending.stop(0);
+    }
   }
 
   /** Answers at once, and remembers what it was asked. */
