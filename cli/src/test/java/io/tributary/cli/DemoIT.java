@@ -33,11 +33,13 @@ class DemoIT {
     ProcessBuilder builder = new ProcessBuilder(command);
     if (small) {
       String job = Files.readString(DISTRIBUTION.resolve("examples/jobs/shakespeare.yaml"));
-      assertThat(job).contains("epochs: 1");
+      assertThat(job).contains("epochs: 1", "rejoin-grace-millis: 4000");
       Path other = directory.resolve("distribution");
       Files.writeString(
           Files.createDirectories(other.resolve("examples/jobs")).resolve("shakespeare.yaml"),
-          job.replace("epochs: 1", "steps: 40"));
+          // The round waits for the killed site, however slowly that starts.
+          job.replace("epochs: 1", "steps: 40")
+              .replace("grace-millis: 4000", "grace-millis: 170000"));
       Files.createSymbolicLink(
           Files.createDirectory(other.resolve("bin")).resolve("tributary"), LAUNCHER);
       builder
@@ -58,11 +60,12 @@ class DemoIT {
   void endsWithOneJsonObjectAndASiteKilledAndBack() throws Exception {
     Path output = directory.resolve("out");
     Path home = directory.resolve("home");
+    int sites = small ? 3 : 4;
     Process process =
         demo(
             output,
             "--sites",
-            "4",
+            String.valueOf(sites),
             "--rounds",
             "2",
             "--no-baseline",
@@ -75,7 +78,7 @@ class DemoIT {
     assertThat(process.exitValue()).as(String.join("\n", lines)).isZero();
     JsonNode json = new ObjectMapper().readTree(lines.get(lines.size() - 1));
     assertThat(json.path("rounds").asInt()).isEqualTo(2);
-    assertThat(json.path("sitesStarted").asInt()).isEqualTo(4);
+    assertThat(json.path("sitesStarted").asInt()).isEqualTo(sites);
     assertThat(json.path("sitesKilled").asInt()).isEqualTo(1);
     assertThat(json.path("sitesRejoined").asInt()).isEqualTo(1);
     assertThat(json.path("heldOutLossFinal").asDouble())

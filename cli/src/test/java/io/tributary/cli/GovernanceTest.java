@@ -71,6 +71,18 @@ class GovernanceTest extends ExampleFederation {
 
   @Test
   void aJobWaitsForItsStewardWhileOthersRunAndBothEndsWriteTheSameDown() throws Exception {
+    var unusedTime = waitForTheSteward();
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("measures")
+  void anApprovedJobBeginsWithinTwoSeconds() throws Exception {
+    assertThat(waitForTheSteward()).isLessThan(Duration.ofSeconds(2));
+  }
+
+  /** Returns the time from the approval to the first task. */
+  private Duration waitForTheSteward() throws Exception {
     add(
         "north.yaml",
         "policy: {approval: steward, metrics: [held-out-loss]}\non-event: echo $TRIBUTARY_EVENT $TRIBUTARY_JOB >> north.events");
@@ -105,7 +117,6 @@ class GovernanceTest extends ExampleFederation {
         Duration.between(
             Instant.parse(audit("north", "\"approved\"").get(0).path("at").asText()),
             Instant.parse(audit("north", "offered-task").get(0).path("at").asText()));
-    assertThat(took).isLessThan(Duration.ofSeconds(2));
     JsonNode round = json("job show patients --config ~coordinator.yaml").at("/status/history/1");
     assertThat(round.at("/sites/0/metrics")).isEmpty();
     assertThat(round.at("/heldOut/sites/0/scores")).isEmpty();
@@ -124,6 +135,7 @@ class GovernanceTest extends ExampleFederation {
         .containsExactly("waits patients", "waits other", "completed other", "completed patients");
     assertThat(Files.readString(directory.resolve("events")))
         .contains("has not decided", "refuses: $(id)", "Job patients: completed");
+    return took;
   }
 
   @Test

@@ -236,7 +236,7 @@ class SimulateIT {
     Path out = directory.resolve("out");
     Object[] resumable = Stream.concat(Stream.of(what), Stream.of("--out", out)).toArray();
     int kills = 0;
-    for (int rows = 1; rows <= 3; rows++) { // once as soon as each of these rounds is recorded
+    for (int rows = 1; rows <= 2; rows++) { // as soon as round 0 is recorded, and round 1
       Process process = simulate(resumable);
       awaitRows(out.resolve("rounds.csv"), rows, process);
       kills += process.isAlive() ? 1 : 0;

@@ -48,10 +48,12 @@ class StartupIT {
   }
 
   @Test
-  void classesComeFromTheArchiveAndACopyElsewhereWorksToo()
+  void classesOfOneNounComeFromTheArchiveAndACopyElsewhereWorksToo()
       throws IOException, InterruptedException {
     String archived = "source: shared objects file (top)";
     assertThat(loaded(DISTRIBUTION, "job", "--help"))
+        .anyMatch(line -> line.contains(" io.tributary.cli.JobCommand "))
+        .noneMatch(line -> line.contains(" io.tributary.cli.ModelCommand "))
         .filteredOn(line -> line.contains(" io.tributary.cli.Job"))
         .isNotEmpty()
         .allMatch(line -> line.endsWith(archived));
@@ -70,12 +72,5 @@ class StartupIT {
         Files.copy(file, to.resolve(file.getFileName()), StandardCopyOption.COPY_ATTRIBUTES);
       }
     }
-  }
-
-  @Test
-  void aCommandLoadsNoOtherNoun() throws IOException, InterruptedException {
-    assertThat(loaded(DISTRIBUTION, "job", "--help"))
-        .anyMatch(line -> line.contains(" io.tributary.cli.JobCommand "))
-        .noneMatch(line -> line.contains(" io.tributary.cli.ModelCommand "));
   }
 }

@@ -184,29 +184,26 @@ class TrainersIT {
   @Test
   void aSiteThatIsKilledLeavesNoProcessBehind() throws Exception {
     String slow =
-        Files.readString(IRIS.resolve("job.yaml")).replace("epochs: 4", "steps: 50000000");
+        Files.readString(IRIS.resolve("job.yaml"))
+            .replace("epochs: 4", "steps: 50000000")
+            .replace("cohort: 2", "cohort: 1");
     JobSpec job = JobSpec.read(Files.writeString(directory.resolve("slow.yaml"), slow));
     FederationHome home = home(job, dl4j(), process(python("numpy"), "numpy_mlp.py"));
     Launcher launcher = Launcher.of(Path.of(System.getProperty("tributary.dist")));
     try (LocalFederation federation = new LocalFederation(home, launcher)) {
       federation.startCoordinator();
-      for (String site : home.sites()) {
-        federation.startSite(site);
-      }
-      await(() -> Files.exists(home.log("south")) && children() == 1);
+      ProcessHandle site = ProcessHandle.of(federation.startSite("south").pid()).orElseThrow();
+      await(() -> site.descendants().filter(TrainersIT::trains).count() == 1);
+      List<ProcessHandle> children = site.descendants().filter(TrainersIT::trains).toList();
+      assertThat(children).isNotEmpty();
       federation.kill("south");
-      await(() -> children() == 0);
+      await(() -> children.stream().noneMatch(TrainersIT::trains));
     }
   }
 
-  /** Python processes that train for a site. */
-  private static long children() {
-    String script = EXAMPLES.resolve("python").resolve("numpy_mlp.py").toString();
-    return ProcessHandle.allProcesses()
-        .filter(ProcessHandle::isAlive)
-        .map(process -> process.info().commandLine().orElse(""))
-        .filter(line -> line.contains(script))
-        .count();
+  /** Whether it is a living Python process that trains for a site. */
+  private static boolean trains(ProcessHandle process) {
+    return process.isAlive() && process.info().commandLine().orElse("").contains("numpy_mlp.py");
   }
 
   private static void await(BooleanSupplier condition) throws InterruptedException {

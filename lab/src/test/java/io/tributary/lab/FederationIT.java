@@ -11,6 +11,7 @@ import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.examples.shakespeare.RoleSites;
 import io.tributary.examples.shakespeare.SpokenPlays;
+import io.tributary.lab.link.FaultyLink;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LocalFederation;
@@ -190,11 +191,17 @@ class FederationIT {
 
   @Test
   void theModelIsTheSimulatedOneBitForBitDespiteASecondCoordinatorAndAStop() throws Exception {
-    JobSpec job = job(JOB.formatted(5, 3, 3, 600_000).replace(": 40", ": 10"));
+    JobSpec job =
+        job(JOB.formatted(5, 3, 3, 600_000).replace(": 40", ": 10").replace(": 20000", ": 600000"));
     JsonNode simulated = simulated("fox", "hare", "owl");
-    try (LocalFederation federation = threeSites(job);
+    int port = LoopbackPort.free();
+    try (FaultyLink link = FaultyLink.to(port);
+        LocalFederation federation = threeSites(job, port);
         LocalFederation intruder =
             new LocalFederation(federation.home(), Launcher.of(distribution()))) {
+      // Owl's first update passes and its second one does not: round 2 stays open.
+      TestPrograms.dialThrough(link, federation.home().siteConfig("owl"));
+      link.holdAt(2L * Float.BYTES * job.modelConfig().layout().trainableCount());
       ManagedProcess first = federation.startCoordinator();
       await(federation, status -> true);
       ManagedProcess second = intruder.startCoordinator();
@@ -202,11 +209,12 @@ class FederationIT {
       assertThat(second.exitCode()).hasValue(UserErrorException.Kind.REFUSED.exitCode());
 
       startSites(federation, "owl", "hare", "fox");
-      await(federation, status -> status.round() >= 2 && "collecting".equals(status.phase()));
+      await(federation, status -> status.round() == 2 && "collecting".equals(status.phase()));
       first.stop();
       assertThat(first.await(LONGEST_WAIT)).isTrue();
       assertThat(first.endOfLog()).contains("suspended").doesNotContain("Exception");
 
+      link.flow();
       federation.startCoordinator();
       JobSummary summary = summary(federation);
       assertThat(summary.rounds()).isEqualTo(5);
@@ -241,13 +249,13 @@ class FederationIT {
     return new ObjectMapper().readTree(said.get(said.size() - 1));
   }
 
-  private LocalFederation threeSites(JobSpec job) throws IOException {
+  private LocalFederation threeSites(JobSpec job, int port) throws IOException {
     FederationHome home =
         FederationHome.create(
             directory.resolve("federation"),
             job,
             texts("fox", "hare", "owl"),
-            LoopbackPort.free(),
+            port,
             Clock.systemUTC());
     return new LocalFederation(home, Launcher.of(distribution()));
   }

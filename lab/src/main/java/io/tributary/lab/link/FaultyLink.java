@@ -11,6 +11,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,6 +43,8 @@ public final class FaultyLink implements AutoCloseable {
   private final Deque<Long> cutsAtUpBytes = new ArrayDeque<>(); // guarded by itself, ascending
   private final Set<Link> links = new HashSet<>(); // guarded by itself
   private volatile long bytesPerSecond = Long.MAX_VALUE;
+  private volatile long heldAtUpBytes = Long.MAX_VALUE;
+  private final CountDownLatch flowing = new CountDownLatch(1);
   private volatile boolean closed;
 
   private FaultyLink(ServerSocket listening, int coordinatorPort) {
@@ -74,15 +77,6 @@ public final class FaultyLink implements AutoCloseable {
     }
   }
 
-  /** Cuts every link that is open now. */
-  public void cutNow() {
-    List<Link> open;
-    synchronized (links) {
-      open = List.copyOf(links);
-    }
-    open.forEach(Link::cut);
-  }
-
   /** Lets at most so many bytes pass a second, in each direction of each link. */
   public void trickle(long limitBytesPerSecond) {
     if (limitBytesPerSecond < 1) {
@@ -92,9 +86,15 @@ public final class FaultyLink implements AutoCloseable {
     bytesPerSecond = limitBytesPerSecond;
   }
 
+  /** Lets fewer than so many bytes go up until {@link #flow}; the others wait. It works once. */
+  public void holdAt(long position) {
+    heldAtUpBytes = position;
+  }
+
   /** Lets everything pass again. */
   public void flow() {
     bytesPerSecond = Long.MAX_VALUE;
+    flowing.countDown();
   }
 
   /** Bytes that went from sites to the coordinator. */
@@ -169,6 +169,7 @@ public final class FaultyLink implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    flow();
     try {
       listening.close();
     } catch (IOException e) {
@@ -196,6 +197,9 @@ public final class FaultyLink implements AutoCloseable {
           OutputStream out = to.getOutputStream()) {
         int read;
         while ((read = in.read(buffer, 0, allowance())) >= 0) {
+          if (up && count.get() + read >= heldAtUpBytes) {
+            flowing.await();
+          }
           int passing = up ? beforeCut(read) : read;
           out.write(buffer, 0, passing);
           count.addAndGet(passing);

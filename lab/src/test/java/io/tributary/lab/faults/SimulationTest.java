@@ -158,11 +158,12 @@ class SimulationTest {
             drawn.calmAfterMillis());
     Outcome faulty = Simulation.run(everybody, Build.SOUND, 0);
     assertThat(faulty.violation()).as("seed %d", seed).isEmpty();
-    Outcome faultless = Simulation.run(everybody.withoutFaults(), Build.SOUND, 0);
     // Either may fail for good, when a site trains beyond the deadline too often.
-    if (faulty.deaths() == 0
-        || faulty.publishedRounds() < everybody.job().rounds()
-        || faultless.publishedRounds() < everybody.job().rounds()) {
+    if (faulty.deaths() == 0 || faulty.publishedRounds() < everybody.job().rounds()) {
+      return false;
+    }
+    Outcome faultless = Simulation.run(everybody.withoutFaults(), Build.SOUND, 0);
+    if (faultless.publishedRounds() < everybody.job().rounds()) {
       return false;
     }
     assertThat(faulty.finalDigest())

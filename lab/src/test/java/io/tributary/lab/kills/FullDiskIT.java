@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +45,7 @@ class FullDiskIT {
       Path filler = home.resolve("filler");
       campaign.start(KillCampaign.COORDINATOR);
       Path head = home.resolve("runs").resolve(job.name()).resolve("models/model.json");
-      await(campaign, () -> Files.exists(head)); // the job has begun; now the disk fills
+      campaign.await(() -> Files.exists(head)); // the job has begun; now the disk fills
       fill(filler);
       for (String site : KillCampaign.SITES) {
         campaign.start(site);
@@ -61,18 +60,6 @@ class FullDiskIT {
       LedgerAudit.everyUpdateIsFoldedOnce(campaign, ROUNDS);
     } finally {
       assertThat(run("umount", "-l", home.toString())).isTrue();
-    }
-  }
-
-  private static void await(KillCampaign campaign, BooleanSupplier condition)
-      throws InterruptedException {
-    ManagedProcess coordinator = campaign.federation().process(KillCampaign.COORDINATOR);
-    long deadline = System.nanoTime() + KillCampaign.LONGEST_WAIT.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime())
-          .as("the coordinator's log ends: %s", coordinator.endOfLog())
-          .isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(20); // polling another process; nothing to wait on
     }
   }
 

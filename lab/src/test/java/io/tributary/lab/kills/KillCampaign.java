@@ -3,9 +3,14 @@ package io.tributary.lab.kills;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.client.AgentOptions;
+import io.tributary.client.ClientAgent;
+import io.tributary.client.SiteConfig;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.lab.TestPrograms;
 import io.tributary.simulation.FederationHome;
@@ -18,11 +23,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -116,12 +123,38 @@ final class KillCampaign implements AutoCloseable {
               new KillCampaign(
                   scratch.path().resolve("calm"),
                   job(scratch.path().resolve("job.yaml"), rounds, 600_000, width))) {
-        campaign.startAll();
-        known = campaign.finish().modelDigest();
+        known = campaign.inThisProcess().modelDigest();
       }
       CALM_DIGESTS.put(key, known);
     }
     return known;
+  }
+
+  /** Nobody is killed here, so nobody needs a process of its own. */
+  private JobSummary inThisProcess() {
+    List<ClientAgent> agents = new ArrayList<>();
+    try (CoordinatorServer coordinator =
+        CoordinatorServer.start(CoordinatorConfig.read(home.coordinatorConfig()))) {
+      try {
+        for (String site : SITES) {
+          ClientAgent agent =
+              ClientAgent.open(
+                  SiteConfig.read(home.siteConfig(site)),
+                  AgentOptions.with(unused -> new SteadyTrainer()));
+          agents.add(agent);
+          agent.start();
+        }
+        JobSummary summary =
+            coordinator
+                .run(JobSpec.read(home.job()))
+                .orTimeout(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        assertThat(summary.isCompleted()).as(summary.reason()).isTrue();
+        return summary;
+      } finally {
+        agents.forEach(ClientAgent::close);
+      }
+    }
   }
 
   LocalFederation federation() {
@@ -214,6 +247,18 @@ final class KillCampaign implements AutoCloseable {
     federation.kill(process);
     kills++;
     start(process);
+  }
+
+  /** Waits for what the processes must bring about. */
+  void await(BooleanSupplier condition) throws InterruptedException {
+    ManagedProcess coordinator = federation.process(COORDINATOR);
+    long deadline = System.nanoTime() + LONGEST_WAIT.toNanos();
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime())
+          .as(() -> "the coordinator's log ends: " + coordinator.endOfLog())
+          .isLessThan(deadline);
+      TimeUnit.MILLISECONDS.sleep(20); // polling another process; nothing to wait on
+    }
   }
 
   boolean coordinatorRuns() {

@@ -10,6 +10,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.lab.TestPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,32 +65,13 @@ final class LedgerAudit {
     assertThat(committed).as("rounds in %s", records).isEqualTo(expected);
   }
 
-  /** Has the distribution's own commands check the log and every site's receipts. */
-  static void commandsAgree(KillCampaign campaign) throws IOException, InterruptedException {
-    succeeds(campaign, "log", "verify", "--config", campaign.home().coordinatorConfig().toString());
+  /** Has the commands check the log and every site's receipts. */
+  static void commandsAgree(KillCampaign campaign) {
+    TestPrograms.succeeds("log", "verify", "--config=" + campaign.home().coordinatorConfig());
     for (String site : KillCampaign.SITES) {
-      succeeds(
-          campaign,
-          "client",
-          "receipts",
-          "verify",
-          "--config",
-          campaign.home().siteConfig(site).toString());
+      TestPrograms.succeeds(
+          "client", "receipts", "verify", "--config=" + campaign.home().siteConfig(site));
     }
-  }
-
-  private static void succeeds(KillCampaign campaign, String... words)
-      throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("tributary.dist"), "bin", "tributary").toString());
-    command.addAll(List.of(words));
-    Path output = campaign.home().directory().resolve("command-output");
-    Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    assertThat(process.waitFor()).as("%s%n%s", command, Files.readString(output)).isZero();
   }
 
   static List<JsonNode> spent(KillCampaign campaign, String site) throws IOException {

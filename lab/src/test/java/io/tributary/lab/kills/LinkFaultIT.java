@@ -3,10 +3,10 @@ package io.tributary.lab.kills;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.CrashMoment;
+import io.tributary.lab.TestPrograms;
 import io.tributary.lab.link.FaultyLink;
 import io.tributary.simulation.LoopbackPort;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,29 +27,15 @@ class LinkFaultIT {
 
   @TempDir Path directory;
 
-  private JobSpec job() throws IOException {
-    return KillCampaign.job(directory.resolve("job.yaml"), ROUNDS, 600_000, WIDTH);
-  }
-
-  /** Has all sites dial the link in place of the coordinator. */
-  private static void dialThrough(KillCampaign campaign, int coordinatorPort, FaultyLink link)
-      throws IOException {
-    for (String site : KillCampaign.SITES) {
-      Path config = campaign.home().siteConfig(site);
-      String text = Files.readString(config);
-      assertThat(text).contains(String.valueOf(coordinatorPort));
-      Files.writeString(
-          config, text.replace(String.valueOf(coordinatorPort), String.valueOf(link.port())));
-    }
-  }
-
+  /** Clocks jump within the certificates' dates: beyond them nobody gets in, as it must be. */
   @Test
-  void aLinkCutInTheMiddleOfChunksDelaysAndChangesNothing() throws Exception {
+  void aTricklingLinkCutInChunksAndClocksThatJumpBothWaysChangeNothing() throws Exception {
     String calm = KillCampaign.calmDigest(ROUNDS, WIDTH);
+    JobSpec job = KillCampaign.job(directory.resolve("job.yaml"), ROUNDS, 600_000, WIDTH);
     int port = LoopbackPort.free();
     Random random = new Random(7);
     try (FaultyLink link = FaultyLink.to(port);
-        KillCampaign campaign = new KillCampaign(directory.resolve("cut"), job(), port)) {
+        KillCampaign campaign = new KillCampaign(directory.resolve("faulty"), job, port)) {
       List<Long> cuts = new ArrayList<>();
       long at = 0;
       for (int i = 0; i < 10; i++) {
@@ -57,43 +43,24 @@ class LinkFaultIT {
         cuts.add(at);
       }
       link.cutAt(cuts);
-      dialThrough(campaign, port, link);
-      campaign.startAll();
-      assertThat(campaign.finish().modelDigest()).isEqualTo(calm);
-      assertThat(link.cuts()).as("cuts that happened").isGreaterThanOrEqualTo(5);
-      LedgerAudit.everyUpdateIsFoldedOnce(campaign, ROUNDS);
-    }
-  }
-
-  @Test
-  void aLinkThatTricklesIsWaitedFor() throws Exception {
-    String calm = KillCampaign.calmDigest(ROUNDS, WIDTH);
-    int port = LoopbackPort.free();
-    try (FaultyLink link = FaultyLink.to(port);
-        KillCampaign campaign = new KillCampaign(directory.resolve("trickle"), job(), port)) {
       link.trickle(300_000);
-      dialThrough(campaign, port, link);
-      campaign.startAll();
-      assertThat(campaign.finish().modelDigest()).isEqualTo(calm);
-      LedgerAudit.everyUpdateIsFoldedOnce(campaign, ROUNDS);
-    }
-  }
-
-  /** Within the certificates' dates: beyond them nobody gets in, as it must be. */
-  @Test
-  void clocksThatJumpNeitherWayEndARoundNorChangeAModel() throws Exception {
-    String calm = KillCampaign.calmDigest(ROUNDS, WIDTH);
-    try (KillCampaign campaign = new KillCampaign(directory.resolve("jump"), job())) {
-      campaign.startAll();
-      campaign.plan(
-          KillCampaign.COORDINATOR, io.tributary.common.store.CrashMoment.TASKS_OFFERED, 1);
+      for (String site : KillCampaign.SITES) {
+        TestPrograms.dialThrough(link, campaign.home().siteConfig(site));
+      }
+      campaign.plan(KillCampaign.COORDINATOR, CrashMoment.TASKS_OFFERED, 1);
+      campaign.start(KillCampaign.COORDINATOR);
+      campaign.start("north");
+      campaign.await(() -> link.downBytes() > 0); // both run, and the job waits for the others
       JumpingClock.jump(campaign.directoryOf(KillCampaign.COORDINATOR), Duration.ofHours(5));
       JumpingClock.jump(campaign.directoryOf("north"), Duration.ofHours(3));
+      campaign.start("east");
+      campaign.start("west");
       campaign.awaitKill(KillCampaign.COORDINATOR);
       JumpingClock.jump(campaign.directoryOf(KillCampaign.COORDINATOR), Duration.ZERO);
       JumpingClock.jump(campaign.directoryOf("north"), Duration.ZERO);
       campaign.start(KillCampaign.COORDINATOR);
       assertThat(campaign.finish().modelDigest()).isEqualTo(calm);
+      assertThat(link.cuts()).as("cuts that happened").isGreaterThanOrEqualTo(5);
       LedgerAudit.everyUpdateIsFoldedOnce(campaign, ROUNDS);
     }
   }

@@ -19,6 +19,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.lab.TestPrograms;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,17 +141,8 @@ class WireSiteIT {
         assertThat(files).hasSize(rounds);
       }
     }
-    Process verify =
-        new ProcessBuilder(
-                Path.of(System.getProperty("tributary.dist"), "bin", "tributary").toString(),
-                "log",
-                "verify",
-                "--home=" + state,
-                "--ca=" + home.resolve("certs").resolve("ca.pem"))
-            .redirectErrorStream(true)
-            .start();
-    String said = new String(verify.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(verify.waitFor()).as(said).isZero();
+    TestPrograms.succeeds(
+        "log", "verify", "--home=" + state, "--ca=" + home.resolve("certs").resolve("ca.pem"));
   }
 
   @Test

@@ -15,8 +15,10 @@ import io.tributary.training.TinyModel;
 import io.tributary.training.decode.UncachedDecoder;
 import io.tributary.training.engine.DecodingEngine;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,7 +48,9 @@ class SameDiffDecoderTest {
                 }
               });
     }
+    Set<TransformerConfig> seen = new HashSet<>(); // some have several names
     return all.entrySet().stream()
+        .filter(entry -> seen.add(entry.getValue()))
         .filter(entry -> entry.getValue().stack() != Stack.ENCODER)
         .filter(entry -> entry.getValue().head().kind() == HeadRules.Kind.CAUSAL_LM)
         .map(entry -> Arguments.of(entry.getKey(), entry.getValue()));

@@ -8,8 +8,10 @@ import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.NaiveTransformer;
 import io.tributary.training.TinyModel;
 import io.tributary.training.engine.TokenBatch;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,7 +33,8 @@ class TransformerGradientsTest {
   }
 
   static Stream<String> variants() {
-    return VARIANTS.keySet().stream();
+    Set<TransformerConfig> seen = new HashSet<>(); // some have several names
+    return VARIANTS.keySet().stream().filter(name -> seen.add(VARIANTS.get(name)));
   }
 
   @ParameterizedTest
