@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -371,6 +372,17 @@ class BadInputTest {
         .filter(word -> word.startsWith("examples/"))
         .forEach(file -> assertThat(Path.of("..", file)).exists());
     command.getSubcommands().values().forEach(BadInputTest::copiesWell);
+  }
+
+  @Test
+  void aHelpShowsDefaultsAsTheUserWritesThem() {
+    List<CommandLine> commands = new ArrayList<>(List.of(Main.commandLine()));
+    for (int i = 0; i < commands.size(); i++) {
+      commands.addAll(commands.get(i).getSubcommands().values());
+      assertThat(commands.get(i).getUsageMessage())
+          .doesNotContainPattern("Default:\\s+([A-Z]{2,}|null)\\.(\\s|$)");
+    }
+    assertThat(commands).hasSizeGreaterThan(50);
   }
 
   @Test

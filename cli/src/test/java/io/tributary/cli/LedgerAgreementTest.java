@@ -26,8 +26,8 @@ import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
-import io.tributary.coordinator.ledger.MemoryLedger;
 import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import java.lang.reflect.Proxy;
@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.assertj.core.api.AbstractThrowableAssert;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,7 +70,7 @@ class LedgerAgreementTest {
           "",
           SignedJob.PSEUDONYM_KEY,
           Instant.parse("2026-01-01T00:00:00Z"));
-  private Ledger ledger = new MemoryLedger();
+  private Ledger ledger;
 
   /** What is put into the rows of round 1; the log says weight 100 of north and south. */
   private long weightInRow = 100;
@@ -83,6 +84,12 @@ class LedgerAgreementTest {
     new CertificateAuthority(pki, Clock.systemUTC(), Validity.DEFAULT).init(HostNames.LOCAL, false);
     verifier = new CertifiedVerifier(TlsMaterial.loadRoot(pki.resolve("ca.pem")));
     signed = SignedJob.of(pki, 1, Digest.sha256(JOB.toJson()));
+    ledger = SqliteLedger.open(pki.resolve("ledger.db"), pki.resolve("native"));
+  }
+
+  @AfterEach
+  void close() {
+    ledger.close();
   }
 
   private LogEntry entry(int sequence) throws StatementException {

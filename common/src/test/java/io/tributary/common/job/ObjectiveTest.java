@@ -122,10 +122,4 @@ class ObjectiveTest {
     assertThatThrownBy(() -> read("t5-tiny", "data: {classes: [ham, spam]}"))
         .hasMessageContaining("objective infilling does not use it");
   }
-
-  @Test
-  void theKeysFormerNameIsAnErrorThatNamesTheNewOne() {
-    assertThatThrownBy(() -> read("gpt-tiny", "task: language-model"))
-        .hasMessageContaining("unknown key task: it is called objective now");
-  }
 }

@@ -4,11 +4,8 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * One job's files. What counts is in the ledger; here are blobs, and copies for people.
@@ -46,15 +43,6 @@ public record JobDirectory(Path root) {
   /** Returns where updates are received. */
   public Path spool() {
     return root.resolve("spool");
-  }
-
-  /** Returns the key file of a round whose updates an earlier version enciphered, open or kept. */
-  public Optional<Path> oldSpoolKey(int round) {
-    return Stream.of(
-            root.resolve("keys").resolve(round + ".key"),
-            SpoolUploadStore.keptRound(kept(), round).resolve("round.key"))
-        .filter(Files::exists)
-        .findFirst();
   }
 
   /** Returns where folded updates are kept for replay; made when the first is. */
