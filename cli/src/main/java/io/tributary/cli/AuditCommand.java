@@ -79,16 +79,14 @@ final class AuditCommand extends Noun {
     public Integer call() {
       LiveLine.finish();
       read(
-          page ->
-              page.lines().stream()
-                  .filter(line -> words.stream().allMatch(line::contains))
-                  .forEach(
-                      line ->
-                          out()
-                              .println(
-                                  OneLine.of(
-                                      output.json() ? line : Lines.shown(line),
-                                      Integer.MAX_VALUE))));
+          page -> {
+            for (String line : page.lines()) {
+              String shown = Lines.shown(line);
+              if (words.stream().allMatch(word -> line.contains(word) || shown.contains(word))) {
+                out().println(OneLine.of(output.json() ? line : shown, Integer.MAX_VALUE));
+              }
+            }
+          });
       out().flush();
       return 0;
     }

@@ -194,11 +194,29 @@ final class JoinCommand extends Verb {
         invitation.address(),
         invitation.root(),
         config -> {
-          if (held(config).isEmpty()
-              || Link.of(config.coordinator().route(), config.tls()).isRevoked()) {
+          Optional<Link> link =
+              held(config).map(own -> Link.of(config.coordinator().route(), config.tls()));
+          if (link.isEmpty() || link.get().isRevoked()) {
             enrol(invitation, config);
+          } else if (link.get().failure() != null) {
+            unconfirmed(link.get());
           }
         });
+  }
+
+  /**
+   * Only the coordinator knows whether the key is revoked. A client that starts now waits for that
+   * answer, and ends with it. So a container that joins at every start needs no coordinator then.
+   */
+  private void unconfirmed(Link link) {
+    String unknown = "the invitation was not used, and this site's old key may be revoked";
+    if (then.service || then.noStart) {
+      throw failed(
+          "%s (%s): run the same command again when the coordinator answers"
+              .formatted(unknown, link.failure().getMessage()),
+          link.failure());
+    }
+    say("WARNING", unknown + ". If the client ends for that reason, run the same command again");
   }
 
   private int join(SiteName site, String address, String root, Consumer<SiteConfig> certify) {

@@ -265,6 +265,7 @@ class GovernanceTest extends ExampleFederation {
     start("north");
     await("audit show --config ~north.yaml", "connected");
     await("audit show --config ~coordinator.yaml", "software=tributary-client/");
+    assertThat(audit("coordinator", "site=north software=")).isNotEmpty();
     Files.delete(directory.resolve("north-home/audit/lock"));
     Files.createDirectory(directory.resolve("north-home/audit/lock"));
     change("job.yaml", "cohort: 2", "cohort: 1");

@@ -185,7 +185,11 @@ class JoinTest {
     assertThat(run(1, "doctor --config ~north/client.yaml")).contains("key is revoked");
     assertThat(run(0, "certs list --dir ~pki")).containsPattern("north +revoked");
 
-    run(0, invite("north") + DATA + " --dir ~north");
+    String again = invite("north") + DATA + " --dir ~north";
+    closeAll();
+    assertThat(run(1, again)).contains("the invitation was not used", "the same command again");
+    serve(false);
+    run(0, again);
     assertThat(certificate("north").getPublicKey()).isNotEqualTo(first.getPublicKey());
     start("north");
     train("after");

@@ -696,7 +696,13 @@ final class ClientTasks {
       return; // cancelled
     }
     transfer = null;
-    if (failure instanceof ChunkReadException) {
+    if (failure != null && failure.getCause() instanceof Outbox.ChangedException damage) {
+      // As after a start with a damaged outbox: the next connection brings the offer again.
+      if (task == current) {
+        drop(Level.WARN, damage.getMessage());
+      }
+      hangUp(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "the update was damaged on this site's disk");
+    } else if (failure instanceof ChunkReadException) {
       // Over another connection it would fail alike: there is nothing to send.
       LOG.error("task={} cannot read its update", task.id, failure);
       stopUpload();

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.netty.buffer.ByteBuf;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -131,7 +132,7 @@ final class Outbox {
         descriptor.task(),
         Digest.fromHex(descriptor.jobDigest()),
         Digest.fromHex(descriptor.modelDigest()),
-        ChunkSource.ofFile(update, manifest),
+        new Checked(update, manifest),
         descriptor.weight(),
         descriptor.metrics(),
         descriptor.context());
@@ -150,9 +151,7 @@ final class Outbox {
     }
     delete();
     try {
-      DurableFiles.writeOwnerOnly(update, content);
-      Manifest manifest = Manifest.of(update, order.terms().chunkBytes());
-      ReadyUpdate ready = ReadyUpdate.of(order, ChunkSource.ofFile(update, manifest), metrics);
+      ReadyUpdate ready = ReadyUpdate.of(order, write(order, content), metrics);
       DurableFiles.writeOwnerOnly(entry, Descriptor.of(ready).encode());
       held = ready;
       return ready;
@@ -174,17 +173,37 @@ final class Outbox {
       throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     delete();
-    DurableFiles.writeOwnerOnly(update, content);
-    ReadyUpdate ready =
-        ReadyUpdate.of(
-            order,
-            ChunkSource.ofFile(update, Manifest.of(update, order.terms().chunkBytes())),
-            Map.of());
+    ReadyUpdate ready = ReadyUpdate.of(order, write(order, content), Map.of());
     DurableFiles.writeOwnerOnly(prepared, Descriptor.of(ready).encode());
     charge.charge(ready);
     DurableFiles.publish(prepared, entry);
     held = ready;
     return ready;
+  }
+
+  private ChunkSource write(TaskOrder order, DurableFiles.Content content) throws IOException {
+    return new Checked(update, Manifest.write(update, content, order.terms().chunkBytes()));
+  }
+
+  /** Hands out no chunk that has changed on the disk. */
+  private record Checked(Path file, Manifest manifest) implements ChunkSource {
+    @Override
+    public void read(int index, ByteBuf into) throws IOException {
+      int start = into.writerIndex();
+      ChunkSource.ofFile(file, manifest).read(index, into);
+      if (!manifest.verifies(index, into.slice(start, into.writerIndex() - start))) {
+        throw new ChangedException(file);
+      }
+    }
+  }
+
+  /** The bytes of an update are not those that were written. */
+  static final class ChangedException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    ChangedException(Path file) {
+      super(file + " has changed since it was written: check the disk");
+    }
   }
 
   /** The private update that answers an order, under the order's attempt from now on. */

@@ -199,6 +199,29 @@ final class ClientTasksResumeTest {
   }
 
   @Test
+  void trainsAgainWhenItsUpdateChangesOnTheDisk() throws Exception {
+    FakeCoordinator.Peer first = site.coordinator().awaitSite();
+    first.give(id, job, model);
+    UploadOffer offer = first.expect(MessageCase.UPLOAD_OFFER).getUploadOffer();
+    Path file = site.config().homePath().resolve("outbox/update");
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[0] ^= 1;
+    Files.write(file, bytes);
+
+    int chunks = Manifest.fromProto(offer.getUpdate(), TestJobs.LIMITS).chunkCount();
+    first.sendStatus(id, ChunkSet.all(chunks));
+    assertThat(first.awaitClosed()).contains("damaged on this site's disk");
+    FakeCoordinator.Peer second = site.coordinator().awaitSite();
+    second.give(id, job, model);
+    second.expect(MessageCase.UPLOAD_OFFER);
+    second.sendStatus(id, ChunkSet.all(chunks));
+    second.expect(MessageCase.UPLOAD_COMMIT);
+
+    assertThat(first.chunkOrder()).isEmpty();
+    assertThat(trainer.trained()).hasSize(2);
+  }
+
+  @Test
   void logsACutUploadInOneLine() throws Exception {
     try (LogCapture log = new LogCapture(ClientTasks.class.getName())) {
       FakeCoordinator.Peer peer = site.coordinator().awaitSite();

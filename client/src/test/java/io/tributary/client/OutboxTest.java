@@ -64,6 +64,24 @@ final class OutboxTest {
   }
 
   @Test
+  void aBitThatFlipsWhileItIsWrittenIsNotTakenForTheUpdate() throws Exception {
+    var unused =
+        outbox()
+            .put(
+                order(1),
+                out -> {
+                  out.write(update);
+                  out.flush();
+                  byte[] flipped = update.clone();
+                  flipped[0] ^= 1;
+                  Files.write(files().get(0), flipped);
+                },
+                METRICS);
+
+    assertDropped("its bytes are not those");
+  }
+
+  @Test
   void givesAnUpdateBackAsItWas() throws Exception {
     ReadyUpdate written = put(outbox(), 1);
 

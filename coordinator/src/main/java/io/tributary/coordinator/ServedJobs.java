@@ -693,14 +693,11 @@ final class ServedJobs implements Jobs {
                 return;
               }
               failure = Optional.of(cause);
-              audit.event(
-                  "failed",
-                  "",
-                  "The coordinator has stopped: "
-                      + CoordinatorServer.explained(cause).getMessage());
+              String why = CoordinatorServer.explained(cause).getMessage();
+              audit.event("failed", "", "The coordinator has stopped: " + why);
               sites.admitNoMore();
               try {
-                all().forEach(job -> job.runner().abandon("internal error: " + cause));
+                all().forEach(job -> job.runner().abandon(why));
                 ends.values().forEach(end -> end.completeExceptionally(cause));
                 answerIdle();
               } finally {

@@ -6,6 +6,8 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.v1.ChunkManifest;
 import io.tributary.common.wire.v1.RefusalCode;
+import java.io.ByteArrayOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -74,6 +76,45 @@ public final class Manifest {
       put(digests, i, Digest.sha256(bytes.slice(bytes.position() + offset, length)));
     }
     return new Manifest(totalBytes, chunkBytes, digests);
+  }
+
+  /**
+   * Writes a file durably, for its owner alone, and hashes the bytes on their way. So what the disk
+   * changes later never passes for the content.
+   */
+  public static Manifest write(Path file, DurableFiles.Content content, int chunkBytes)
+      throws IOException {
+    ByteArrayOutputStream digests = new ByteArrayOutputStream();
+    MessageDigest chunk = Sha256.begin();
+    long[] total = {0};
+    DurableFiles.writeOwnerOnly(
+        file,
+        disk ->
+            content.writeTo(
+                new FilterOutputStream(disk) {
+                  @Override
+                  public void write(int value) throws IOException {
+                    write(new byte[] {(byte) value}, 0, 1);
+                  }
+
+                  @Override
+                  public void write(byte[] bytes, int from, int length) throws IOException {
+                    out.write(bytes, from, length);
+                    for (int done = 0; done < length; ) {
+                      int piece = (int) Math.min(length - done, chunkBytes - total[0] % chunkBytes);
+                      chunk.update(bytes, from + done, piece);
+                      done += piece;
+                      total[0] += piece;
+                      if (total[0] % chunkBytes == 0) {
+                        digests.writeBytes(chunk.digest());
+                      }
+                    }
+                  }
+                }));
+    if (digests.size() < digestBytes(total[0], chunkBytes)) {
+      digests.writeBytes(chunk.digest());
+    }
+    return new Manifest(total[0], chunkBytes, digests.toByteArray());
   }
 
   private static int digestBytes(long totalBytes, int chunkBytes) {

@@ -411,7 +411,7 @@ public final class JobRunner {
     try {
       open.ifPresent(Phase::abandon);
       isAnswering = false;
-      leave("failed", why);
+      leave("suspended", why);
     } catch (RuntimeException | Error e) {
       LOG.error("job={} could not end in order", context.runId(), e);
       boolean unusedFirst = done.completeExceptionally(e);
@@ -825,7 +825,7 @@ public final class JobRunner {
       reason = why;
       boolean unusedFirst = done.completeExceptionally(refused);
     } else {
-      leave("failed", "the job cannot be taken up: " + why);
+      leave("suspended", "the job cannot be taken up: " + why);
     }
   }
 

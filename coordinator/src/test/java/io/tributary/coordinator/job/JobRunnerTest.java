@@ -302,19 +302,19 @@ class JobRunnerTest {
   }
 
   @Test
-  void aDefectFailsTheJobThatIsOpen() {
+  void aDefectSuspendsTheJobThatIsOpen() {
     World world = new World(home, World.job(1, World.rules(1, 1, 1)));
     world.connect(new ScriptedSite(world, "one", 0.5f, 1));
     world.later(1_000, () -> world.sendDefect = new IllegalStateException("send is broken"));
 
     JobSummary summary = world.play();
 
-    assertThat(summary.outcome()).isEqualTo("failed");
+    assertThat(summary.outcome()).isEqualTo("suspended");
     assertThat(summary.reason()).isEqualTo("internal error: send is broken");
   }
 
   @Test
-  void aDefectInWhatFollowsDiskWorkFailsTheJobToo() {
+  void aDefectInWhatFollowsDiskWorkSuspendsTheJobToo() {
     World world = new World(home, World.job(1, World.rules(1, 1, 1)));
     world.connect(new ScriptedSite(world, "one", 0.5f, 1));
     world.sendDefect = new IllegalStateException("send is broken"); // met when weights are there

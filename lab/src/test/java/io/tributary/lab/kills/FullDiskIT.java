@@ -54,7 +54,9 @@ class FullDiskIT {
       ManagedProcess coordinator = campaign.federation().process(KillCampaign.COORDINATOR);
       assertThat(coordinator.await(KillCampaign.LONGEST_WAIT)).isTrue();
       assertThat(coordinator.exitCode()).as(coordinator.endOfLog()).hasValue(1);
-      assertThat(coordinator.endOfLog()).contains("disk is full").doesNotContain("\tat ");
+      assertThat(coordinator.endOfLog())
+          .contains("disk is full")
+          .doesNotContain("\tat ", "internal error");
       Files.delete(filler);
       campaign.start(KillCampaign.COORDINATOR);
       assertThat(campaign.finish().modelDigest()).isEqualTo(calm);
