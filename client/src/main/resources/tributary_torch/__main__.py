@@ -262,7 +262,7 @@ class Engine:
             try:  # only a kernel that has run proves that this build and this driver fit the card
                 torch.cuda.set_device(self.device.index or 0)
                 torch.ones(8, 8, device=self.device).matmul(torch.ones(8, 8, device=self.device)).sum().item()
-            except RuntimeError as error:
+            except Exception as error:
                 raise Refused(f"{name} for CUDA {torch.version.cuda} cannot use the card: {headline(error)}")
             capability, words = torch.cuda.get_device_capability(), [f"{name} on {torch.cuda.get_device_name()}"]
             torch.backends.cudnn.allow_tf32 = False  # float32 means float32
