@@ -174,7 +174,7 @@ class TrainersIT {
         losses[mixed] = summary.heldOutLossFinal();
       }
       assertThat(Files.readAllLines(home.log("sites")))
-          .noneMatch(line -> line.contains("refus"))
+          .noneMatch(line -> line.contains(" WARN ") || line.contains(" ERROR "))
           .filteredOn(line -> line.contains("trainer=pytorch started"))
           .hasSize(mixed * ((texts.size() + 1) / 2));
     }
