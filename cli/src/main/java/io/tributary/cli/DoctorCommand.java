@@ -76,7 +76,7 @@ final class DoctorCommand extends Verb {
   @Option(
       names = "--config",
       description =
-          "A site's YAML file: check its certificate, its link and its clock. A client at work is"
+          "A site's YAML file: check its certificate, its engine, its link and its clock. A client at work is"
               + " not disturbed.")
   private Path config;
 
@@ -175,8 +175,9 @@ final class DoctorCommand extends Verb {
       if (!(cuda && card.fitsDl4j())) {
         advice.add(
             pyTorch.startsWith("yes")
-                ? "To train on card %s, write into the site's file: engine: {kind: pytorch, python: %s, device: \"cuda:%s\"}"
-                    .formatted(i, engine().python(), i)
+                ? "To train on card %s, write into the site's file: engine: {python: %s, kind: %s}"
+                    .formatted(
+                        i, engine().python(), i == 0 ? "auto" : "pytorch, device: 'cuda:" + i + "'")
                 : "No engine can use card " + i + " yet: docs/gpu.md says what to install.");
       }
     }
@@ -189,6 +190,9 @@ final class DoctorCommand extends Verb {
   }
 
   private String pyTorch(String device) {
+    if (TrainingEngine.missingLibrary().isPresent()) {
+      return "no: the engine needs the full archive";
+    }
     LiveLine.show(() -> Activity.working("asks PyTorch, some seconds"));
     try {
       return "yes: " + TorchTrainer.probe(engine(), device);
@@ -229,6 +233,10 @@ final class DoctorCommand extends Verb {
                 + site.data().path()
                 + " is missing or cannot be read: mend it in "
                 + config);
+      }
+      if (site.engine().kind() != EngineRules.Kind.DL4J) {
+        LiveLine.show(() -> Activity.working("asks PyTorch, some seconds"));
+        facts.put("engine", TorchTrainer.describe(site.engine()));
       }
       link = Link.of(route, site.tls());
     }

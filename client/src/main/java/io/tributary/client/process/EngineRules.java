@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * What computes a site's models of texts and pictures: {@code engine} in the site's file. It is the
@@ -89,13 +90,11 @@ public record EngineRules(
   public EngineRules {
     kind = Objects.requireNonNullElse(kind, Kind.DL4J);
     if (kind == Kind.DL4J) {
-      String owner = "engine.kind pytorch and auto";
-      Checks.absent("engine.python", python, owner);
-      Checks.absent("engine.device", device, owner);
-      Checks.absent("engine.precision", precision, owner);
-      Checks.absent("engine.compile", compile, owner);
-      Checks.absent("engine.environment", environment, owner);
-      Checks.absent("engine.limits", limits, owner);
+      if (Stream.of(python, device, precision, compile, environment, limits)
+          .anyMatch(Objects::nonNull)) {
+        throw new IllegalArgumentException(
+            "engine has keys for PyTorch but its kind is dl4j: add kind: pytorch, or kind: auto");
+      }
     } else {
       python = Objects.requireNonNullElse(python, "python3");
       precision = Objects.requireNonNullElse(precision, Precision.FLOAT32);

@@ -42,6 +42,7 @@ import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Trains a site's texts and pictures with PyTorch, for cards that DL4J cannot use. The site's own
@@ -94,38 +95,75 @@ public final class TorchTrainer implements LocalTrainer {
       Path trainers,
       List<GpuCard> cards,
       boolean dl4jHasCuda) {
-    boolean auto = rules.kind() == EngineRules.Kind.AUTO;
-    if (auto && (cards.isEmpty() || (dl4jHasCuda && cards.get(0).fitsDl4j()))) {
-      LOG.info(
-          "engine=dl4j by engine: auto, because {}",
-          cards.isEmpty() ? "no NVIDIA card is found" : "it can use " + cards.get(0).name());
-      return own;
-    }
-    String device = rules.device() != null ? rules.device() : cards.isEmpty() ? "cpu" : "cuda";
-    Path exchange = trainers.resolve(NAME).toAbsolutePath();
-    LOG.info("engine=pytorch package={} sha256={}: asking {}", PACKAGE, digest(), rules.python());
     try {
-      ProcessTrainer process = process(rules, device, threads, exchange);
-      String found = greeting(process);
-      LOG.info(
-          "engine=pytorch {}{}",
-          found,
-          auto ? "; by engine: auto, because this DL4J cannot use " + cards.get(0).name() : "");
-      return new TorchTrainer(own, auto, exchange, process);
+      LOG.info("package={} sha256={}", PACKAGE, digest());
+      Choice choice = choice(rules, cards, dl4jHasCuda);
+      LOG.atLevel(choice.amiss() ? Level.WARN : Level.INFO).log("engine={}", choice.words());
+      Path exchange = trainers.resolve(NAME).toAbsolutePath();
+      return choice.device() == null
+          ? own
+          : new TorchTrainer(
+              own,
+              rules.kind() == EngineRules.Kind.AUTO,
+              exchange,
+              process(rules, choice.device(), threads, exchange));
+    } catch (UserErrorException e) {
+      own.close();
+      throw e;
+    }
+  }
+
+  /**
+   * The engine that a site with these rules would take on this machine, and why.
+   *
+   * @throws UserErrorException if it would not start
+   */
+  public static String describe(EngineRules rules) {
+    return choice(rules, GpuCard.installed(), TrainingEngine.builtForCuda()).words();
+  }
+
+  /**
+   * An engine.
+   *
+   * @param device of PyTorch; null for DL4J
+   * @param amiss whether the site's owner probably wants something else
+   */
+  private record Choice(String device, String words, boolean amiss) {}
+
+  private static Choice choice(EngineRules rules, List<GpuCard> cards, boolean dl4jHasCuda) {
+    Optional<String> small = TrainingEngine.missingLibrary();
+    if (small.isPresent()) {
+      throw failed("engine is " + rules.kind() + " but " + small.get());
+    }
+    boolean auto = rules.kind() == EngineRules.Kind.AUTO;
+    String card = cards.isEmpty() ? null : cards.get(0).name();
+    if (auto && (card == null || (dl4jHasCuda && cards.get(0).fitsDl4j()))) {
+      boolean lost = isMissing(rules.python());
+      return new Choice(
+          null,
+          "dl4j by engine: auto, because "
+              + (card == null ? "no NVIDIA card is found" : "it can use " + card)
+              + (lost ? "; engine.python is " + rules.python() + ", which is no program" : ""),
+          lost);
+    }
+    String device = rules.device() != null ? rules.device() : card == null ? "cpu" : "cuda";
+    try {
+      String why = auto ? "; by engine: auto, because this DL4J cannot use " + card : "";
+      return new Choice(device, "pytorch: " + probe(rules, device) + why, false);
     } catch (UserErrorException e) {
       if (auto && !dl4jHasCuda) {
-        LOG.warn(
-            "engine=dl4j on the CPU by engine: auto, and {} stays unused: {}",
-            cards.get(0).name(),
-            e.getMessage());
-        return own;
+        String words = "dl4j on the CPU by engine: auto, and %s stays unused: %s";
+        return new Choice(null, words.formatted(card, e.getMessage()), true);
       }
-      own.close();
       throw failed(
-          "engine is %s but PyTorch does not work on device %s: %s. See engine.python and engine.device in docs/gpu.md"
-              .formatted(rules.kind(), device, e.getMessage()),
+          "engine is %s, with engine.python %s and engine.device %s, but %s. See docs/gpu.md"
+              .formatted(rules.kind(), rules.python(), device, e.getMessage()),
           e);
     }
+  }
+
+  private static boolean isMissing(String python) {
+    return Path.of(python).isAbsolute() && !Files.isExecutable(Path.of(python));
   }
 
   /**
@@ -134,19 +172,15 @@ public final class TorchTrainer implements LocalTrainer {
    * @throws UserErrorException with the reason if it cannot
    */
   public static String probe(EngineRules rules, String device) {
-    return greeting(process(rules, device, 1, Path.of(System.getProperty("java.io.tmpdir"))));
-  }
-
-  private static String greeting(ProcessTrainer process) {
     try {
-      return process.greeting();
+      return process(rules, device, 1, Path.of(System.getProperty("java.io.tmpdir"))).greeting();
     } catch (TaskRefusedException e) {
       throw failed(e.getMessage().replace(ProcessTrainer.SAYS, ""), e);
     }
   }
 
   /** The SHA-256 of the package's one file. */
-  public static String digest() {
+  private static String digest() {
     try (InputStream source = TorchTrainer.class.getResourceAsStream("/" + SOURCE)) {
       return Sha256.hex(source);
     } catch (IOException e) {
@@ -156,7 +190,7 @@ public final class TorchTrainer implements LocalTrainer {
 
   private static ProcessTrainer process(
       EngineRules rules, String device, int threads, Path exchange) {
-    if (Path.of(rules.python()).isAbsolute() && !Files.isExecutable(Path.of(rules.python()))) {
+    if (isMissing(rules.python())) {
       throw failed("there is no program " + rules.python());
     }
     Path jar;

@@ -353,7 +353,7 @@ class TorchTrainerTest {
     assertThat(chosen("auto", FAILS, "9", false)).isInstanceOf(ModelTrainer.class);
     assertThatThrownBy(() -> chosen("pytorch", FAILS, "9", false))
         .isInstanceOf(UserErrorException.class)
-        .hasMessageContaining("does not work on device cuda: no kernel image");
+        .hasMessageContaining("engine.device cuda, but no kernel image");
     assertThat(directory.resolve("unused")).doesNotExist();
   }
 
@@ -394,7 +394,7 @@ class TorchTrainerTest {
       delimiter = '|',
       value = {
         "torch | engine is torch but must be dl4j, pytorch or auto",
-        "{precision: bf16} | engine.precision",
+        "{precision: bf16} | add kind: pytorch",
         "{kind: pytorch, device: gpu} | must be cpu, cuda",
         "{kind: auto, device: cuda} | engine.device",
         "{kind: pytorch, precision: fp16} | bf16",
