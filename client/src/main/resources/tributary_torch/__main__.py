@@ -181,7 +181,7 @@ class Pictures:
         self.w, self.config, self.device = weights, plan["model"], device
         self.shape = [self.config["image"][side] for side in ("height", "width", "channels")]
 
-    def layers(self, x, dropout):
+    def layers(self, x, kept):
         for index, layer in enumerate(self.config["network"]):
             kind, weight, bias = layer["kind"], self.w.get(f"layer.{index}.weight"), self.w.get(f"layer.{index}.bias")
             if kind == "convolution":
@@ -196,14 +196,15 @@ class Pictures:
                 x = F.layer_norm(x, bias.shape, self.w[f"layer.{index}.gain"], bias, LAYER_NORM_EPSILON)
             elif kind != "dropout":
                 x = {"relu": torch.relu, "tanh": torch.tanh, "sigmoid": torch.sigmoid}[kind](x)
-            elif len(dropout):  # the site has drawn the factors; an evaluation has none
-                x, dropout = x * dropout[:x.numel()].view(x.shape), dropout[x.numel():]
+            elif len(kept):  # the site has drawn them; an evaluation has none
+                x, kept = x * kept[:x.numel()].view(x.shape) / (1 - layer["rate"]), kept[x.numel():]
         return F.linear(x.flatten(1), self.w["output.weight"].t(), self.w["output.bias"])
 
     def answers(self, count, values, compiled):
-        values, pixels = sent(torch.frombuffer(values, dtype=torch.float32), self.device), math.prod(self.shape)
-        rows = values[:count * (pixels + 2)].view(count, -1)
-        return (compiled or self.layers)(rows[:, :pixels].view(count, *self.shape), values[rows.numel():]).float(), rows[:, pixels:]
+        pixels = math.prod(self.shape)
+        rows = sent(torch.frombuffer(values, dtype=torch.float32, count=count * (pixels + 2)), self.device).view(count, -1)
+        kept = sent(torch.frombuffer(values, dtype=torch.uint8)[4 * rows.numel():], self.device)
+        return (compiled or self.layers)(rows[:, :pixels].view(count, *self.shape), kept).float(), rows[:, pixels:]
 
     def loss(self, outputs, labels_and_weights):
         labels, weights = labels_and_weights.unbind(1)
@@ -217,7 +218,9 @@ class Pictures:
 
 
 def sent(tensor, device):
-    return tensor if device.type == "cpu" else tensor.contiguous().pin_memory().to(device, non_blocking=True)
+    if device.type == "cpu" or not tensor.numel():
+        return tensor.to(device)
+    return tensor.contiguous().pin_memory().to(device, non_blocking=True)
 
 
 def read(path):
@@ -319,9 +322,10 @@ class Engine:
         except Exception as error:
             if not compiled or isinstance(error, torch.cuda.OutOfMemoryError):
                 raise
-            log(f"torch.compile failed, so training goes on without it: {headline(error)}")
-            self.compiles, self.compiled = False, None
-            return self.gradient(count, values)
+            causes = [line for line in str(error).splitlines() if "error:" in line] or [headline(error)]
+            log(f"torch.compile failed, so training goes on without it: {causes[0]}")
+        self.compiles, self.compiled, answers, loss = False, None, None, None
+        return self.gradient(count, values)
 
     def train(self, order):
         old, steps = self.load(), self.task["batches"]
@@ -374,6 +378,8 @@ class Engine:
                 self.site.say("refused", {"reason": str(refusal)[:300]})
             except Cancelled:
                 self.site.say("cancelled", {})
+            except OSError as error:
+                self.site.say("refused", {"reason": f"its files cannot be used ({os.strerror(error.errno or 0)}): check the disk of the site's home"})
             except RuntimeError as error:
                 if not isinstance(error, torch.cuda.OutOfMemoryError):
                     raise

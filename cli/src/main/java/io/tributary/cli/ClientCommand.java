@@ -15,6 +15,8 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.process.TorchTrainer;
+import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -288,6 +290,13 @@ final class ClientCommand extends Noun {
     public Integer call() {
       SiteConfig site = site();
       JobSpec spec = job == null ? null : JobSpec.read(job);
+      try {
+        if (spec != null) {
+          TorchTrainer.requireAble(site.engine(), spec);
+        }
+      } catch (TaskRefusedException e) {
+        throw UserErrorException.refused("this site would refuse the job: " + e.getMessage(), e);
+      }
       if (site.data() != null && site.data().holdsTable()) {
         TableReport table = TableReport.of(site, spec);
         output.printCanonical(table, out -> out.print(table.text()));

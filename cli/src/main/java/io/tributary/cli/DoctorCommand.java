@@ -150,11 +150,14 @@ final class DoctorCommand extends Verb {
 
   /** DL4J's answer follows from the list of its kernels; PyTorch computes on the card. */
   private List<String> examineCards(Map<String, Object> facts) {
+    LiveLine.show(() -> Activity.waiting("asks nvidia-smi, 20 s at most"));
     List<GpuCard> found = cards.get();
     boolean cuda = TrainingEngine.builtForCuda();
     List<String> advice = new ArrayList<>();
     if (found.isEmpty()) {
-      facts.put("graphics card", "none: nvidia-smi is not there, or lists none");
+      facts.put(
+          "graphics card",
+          "none: nvidia-smi is missing, fails or lists none, or CUDA_VISIBLE_DEVICES hides all");
       if (python != null) {
         facts.put("pytorch", pyTorch("cpu"));
       }
@@ -185,7 +188,8 @@ final class DoctorCommand extends Verb {
   }
 
   private EngineRules engine() {
-    return new EngineRules(EngineRules.Kind.PYTORCH, python, null, null, null, null, null)
+    return Usage.checked(
+            () -> new EngineRules(EngineRules.Kind.PYTORCH, python, null, null, null, null, null))
         .resolvedAgainst(Path.of("").toAbsolutePath());
   }
 

@@ -1,7 +1,9 @@
 package io.tributary.training;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.training.GpuCard.ComputeCapability;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,11 +77,28 @@ public record GpuCard(
   private static final int MAX_OUTPUT_BYTES = 1 << 16;
   private static final long MEBIBYTE = 1L << 20;
 
-  /** The cards; none if the tool is missing, fails or does not answer in time. */
+  /**
+   * The cards that CUDA shows this process; none if the tool is missing, fails or does not answer
+   * in time.
+   */
   public static List<GpuCard> installed() {
     // Old drivers do not know compute_cap and fail as a whole: ask again without it.
     List<GpuCard> cards = parse(run("name,memory.total,driver_version,compute_cap"));
-    return cards.isEmpty() ? parse(run("name,memory.total,driver_version")) : cards;
+    return visible(
+        cards.isEmpty() ? parse(run("name,memory.total,driver_version")) : cards,
+        System.getenv("CUDA_VISIBLE_DEVICES"));
+  }
+
+  /** CUDA takes the listed numbers up to the first that is no card's. UUIDs are not looked up. */
+  static List<GpuCard> visible(List<GpuCard> all, String listed) {
+    if (listed == null || listed.startsWith("GPU-") || listed.startsWith("MIG-")) {
+      return all;
+    }
+    return Stream.of(listed.split(",", -1))
+        .map(String::strip)
+        .takeWhile(word -> word.matches("[0-9]{1,3}") && Integer.parseInt(word) < all.size())
+        .map(word -> all.get(Integer.parseInt(word)))
+        .toList();
   }
 
   private static String run(String fields) {
@@ -88,14 +107,14 @@ public record GpuCard(
           new ProcessBuilder("nvidia-smi", "--query-gpu=" + fields, "--format=csv,noheader,nounits")
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
-      process
-          .onExit()
-          .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-          .exceptionally(late -> process.destroyForcibly());
-      byte[] output = process.getInputStream().readNBytes(MAX_OUTPUT_BYTES);
-      return process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0
-          ? new String(output, StandardCharsets.UTF_8)
-          : "";
+      if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+        process.descendants().forEach(ProcessHandle::destroyForcibly);
+        process.destroyForcibly();
+        return "";
+      }
+      InputStream output = process.getInputStream(); // it fits into the pipe
+      int bytes = Math.min(output.available(), MAX_OUTPUT_BYTES);
+      return new String(output.readNBytes(bytes), StandardCharsets.UTF_8);
     } catch (IOException e) {
       return ""; // Not installed.
     } catch (InterruptedException e) {
@@ -108,7 +127,7 @@ public record GpuCard(
   static List<GpuCard> parse(String output) {
     List<GpuCard> cards = new ArrayList<>();
     for (String line : output.lines().toList()) {
-      String[] fields = line.split(",", -1);
+      String[] fields = OneLine.of(line).split(",", -1);
       if (fields.length >= 3) {
         Optional<ComputeCapability> capability =
             fields.length > 3 ? ComputeCapability.parse(fields[3]) : Optional.empty();

@@ -3,6 +3,7 @@ package io.tributary.training;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.training.GpuCard.ComputeCapability;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +40,15 @@ class GpuCardTest {
     }
     assertThat(card("[N/A]").fitsDl4j()).isFalse();
     assertThat(card("[N/A]").dl4jVerdict(true)).startsWith("unknown");
+  }
+
+  @Test
+  void cardsAreCountedAsCudaShowsThem() {
+    List<GpuCard> all = List.of(card("8.0"), card("9.0"));
+    assertThat(GpuCard.visible(all, null)).isEqualTo(all);
+    assertThat(GpuCard.visible(all, "1,7,0")).containsExactly(card("9.0"));
+    assertThat(GpuCard.visible(all, "")).isEmpty();
+    assertThat(GpuCard.visible(all, "-1")).isEmpty();
   }
 
   private static GpuCard card(String capability) {

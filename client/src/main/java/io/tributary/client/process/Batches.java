@@ -19,7 +19,6 @@ import io.tributary.training.examples.Examples;
 import io.tributary.training.table.RowOrder;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.Scores;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -43,6 +42,9 @@ final class Batches {
   private static final int AHEAD = 256;
 
   private static final int AHEAD_BYTES = 16 << 20;
+
+  /** Of one batch: the site's heap may hold four. */
+  private static final int MAX_BATCH_BYTES = 128 << 20;
 
   /** Most outputs of a classifier's evaluation: 256 MiB. */
   private static final int MAX_ANSWERS = 1 << 26;
@@ -191,29 +193,34 @@ final class Batches {
   }
 
   /** The messages of the batches that may wait in a process which has worked off so many. */
-  byte[] after(long done) {
-    ByteArrayOutputStream messages = new ByteArrayOutputStream();
+  List<byte[]> after(long done) {
+    List<byte[]> messages = new ArrayList<>();
     for (; read < toRead && sent < Math.min(done, sent) + ahead; sent++) {
       int count = (int) Math.min(size, toRead - read);
       byte[] values = source.next(count).array();
       read += count;
       ahead = Math.max(2, Math.min(AHEAD, AHEAD_BYTES / values.length));
-      messages.writeBytes(
+      messages.add(
           new ParentMessage("batch", Map.of("examples", count, "bytes", values.length)).line());
-      messages.writeBytes(values);
+      messages.add(values);
     }
-    return messages.toByteArray();
+    return messages;
   }
 
-  private static ByteBuffer ofValues(long count) {
-    return ByteBuffer.allocate(Math.toIntExact(4 * count)).order(ByteOrder.LITTLE_ENDIAN);
+  private ByteBuffer ofBytes(long bytes) {
+    if (bytes > MAX_BATCH_BYTES) {
+      throw new TaskRefusedException(
+          "a batch has %s bytes but the PyTorch engine takes at most %s: lower local.batch-size"
+              .formatted(bytes, MAX_BATCH_BYTES));
+    }
+    return ByteBuffer.allocate((int) bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
   /** Whole numbers: all tokens, −1 where there is none; then all targets. */
   private ByteBuffer texts(TokenBatch batch, int count) {
     int rows = count * batch.length();
     int slots = batch.slots() / batch.sequences() * count;
-    ByteBuffer values = ofValues((long) rows + slots);
+    ByteBuffer values = ofBytes(4L * (rows + slots));
     for (int row = 0; row < rows; row++) {
       values.putInt(batch.present(row) ? batch.input(row) : -1);
     }
@@ -226,30 +233,17 @@ final class Batches {
     return values;
   }
 
-  /** Floats: each picture with its label and its weight; then the factors of each dropout. */
+  /**
+   * Floats: each picture with its label and its weight; then a byte for each value of each dropout.
+   */
   private ByteBuffer pictures(
       TableConfig config,
       ScaledRows rows,
       int[] chosen,
       Map<String, Double> classWeights,
       RandomGenerator dropout) {
-    record Dropout(long values, double rate) {}
-    List<Dropout> dropouts = new ArrayList<>();
-    ImageSize picture = config.image();
-    int width = config.inputs();
-    for (TableConfig.Layer layer : config.network()) {
-      picture = layer.after(picture);
-      if (picture != null || layer.kind() == TableConfig.Kind.DENSE) {
-        width = picture == null ? layer.width() : picture.values();
-      }
-      if (dropout != null && layer.kind() == TableConfig.Kind.DROPOUT) {
-        dropouts.add(new Dropout((long) chosen.length * width, layer.rate()));
-      }
-    }
-    ByteBuffer values =
-        ofValues(
-            chosen.length * (config.inputs() + 2L)
-                + dropouts.stream().mapToLong(Dropout::values).sum());
+    long drawn = dropout == null ? 0 : dropouts(config).stream().mapToLong(Dropout::width).sum();
+    ByteBuffer values = ofBytes(chosen.length * (4 * (config.inputs() + 2L) + drawn));
     var floats = values.asFloatBuffer();
     float[] row = new float[config.inputs() + 1];
     for (int r = 0; r < chosen.length; r++) {
@@ -264,12 +258,31 @@ final class Batches {
         labels[(int) read + r] = label;
       }
     }
-    for (Dropout layer : dropouts) {
-      for (long i = 0; i < layer.values(); i++) {
-        floats.put(dropout.nextDouble() < layer.rate() ? 0 : (float) (1 / (1 - layer.rate())));
+    values.position(4 * floats.position());
+    for (Dropout layer : dropout == null ? List.<Dropout>of() : dropouts(config)) {
+      for (long i = 0; i < (long) chosen.length * layer.width(); i++) {
+        values.put((byte) (dropout.nextDouble() < layer.rate() ? 0 : 1));
       }
     }
     return values;
+  }
+
+  private record Dropout(int width, double rate) {}
+
+  private static List<Dropout> dropouts(TableConfig config) {
+    List<Dropout> dropouts = new ArrayList<>();
+    ImageSize picture = config.image();
+    int width = config.inputs();
+    for (TableConfig.Layer layer : config.network()) {
+      picture = layer.after(picture);
+      if (picture != null || layer.kind() == TableConfig.Kind.DENSE) {
+        width = picture == null ? layer.width() : picture.values();
+      }
+      if (layer.kind() == TableConfig.Kind.DROPOUT) {
+        dropouts.add(new Dropout(width, layer.rate()));
+      }
+    }
+    return dropouts;
   }
 
   /** A classifier's outputs; of a language model, the right tokens of each batch. */

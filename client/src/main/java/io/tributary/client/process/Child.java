@@ -35,6 +35,7 @@ final class Child {
 
   private static final Logger LOG = LoggerFactory.getLogger(Child.class);
   private static final int QUEUE = 8;
+  private static final int PIPE_BYTES = 1 << 16;
   private static final int MOST_SWEEPS = 8;
   private static final long LAST_WORDS_MILLIS = 500;
 
@@ -43,7 +44,7 @@ final class Child {
   private final Thread errors;
   private final ChildLog log;
   private final LongSupplier nanoTime;
-  private final BlockingQueue<byte[]> toSay = new ArrayBlockingQueue<>(QUEUE);
+  private final BlockingQueue<List<byte[]>> toSay = new ArrayBlockingQueue<>(QUEUE);
   private final BlockingQueue<Heard> heard = new ArrayBlockingQueue<>(QUEUE);
   private final AtomicReference<ChildMessage.Progress> progress = new AtomicReference<>();
   private final AtomicInteger linesOfTask = new AtomicInteger();
@@ -85,7 +86,7 @@ final class Child {
    * @throws BrokenProtocolException if it has not listened for long
    */
   void say(ParentMessage message) throws BrokenProtocolException {
-    if (!toSay.offer(message.line())) {
+    if (!toSay.offer(List.of(message.line()))) {
       throw new BrokenProtocolException("it does not read its standard input");
     }
   }
@@ -96,8 +97,8 @@ final class Child {
    * @param done batches that it has worked off
    */
   void feed(Batches batches, long done) {
-    byte[] more = toSay.isEmpty() ? batches.after(done) : new byte[0];
-    if (more.length > 0) {
+    List<byte[]> more = toSay.isEmpty() ? batches.after(done) : List.of();
+    if (!more.isEmpty()) {
       linesOfTask.set(0); // it answers batches with progress: that is no flood
       toSay.add(more);
     }
@@ -273,9 +274,13 @@ final class Child {
   private void writeMessages() {
     try (OutputStream in = process.getOutputStream()) {
       while (process.isAlive()) {
-        byte[] line = toSay.poll(1, TimeUnit.SECONDS);
-        if (line != null) {
-          in.write(line);
+        List<byte[]> pieces = toSay.poll(1, TimeUnit.SECONDS);
+        if (pieces != null) {
+          for (byte[] piece : pieces) {
+            for (int at = 0; at < piece.length; at += PIPE_BYTES) { // the JDK copies what it writes
+              in.write(piece, at, Math.min(PIPE_BYTES, piece.length - at));
+            }
+          }
           in.flush();
         }
       }

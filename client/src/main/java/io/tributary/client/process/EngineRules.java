@@ -101,6 +101,10 @@ public record EngineRules(
       compile = Boolean.TRUE.equals(compile);
       environment = environment == null ? Map.of() : environment;
       limits = limits == null ? new Limits(null, null) : limits;
+      if (python.isBlank() || (python + environment).contains("\0")) {
+        throw new IllegalArgumentException(
+            "engine.python is empty, or it or engine.environment has a NUL character: name a program");
+      }
       if (kind == Kind.AUTO) {
         Checks.absent("engine.device", device, "engine.kind pytorch");
       }

@@ -261,6 +261,11 @@ public final class ProcessTrainer implements LocalTrainer {
   private <R> R guarded(Work<R> work) {
     try {
       return work.run();
+    } catch (TaskRefusedException | TaskCancelledException e) {
+      throw e;
+    } catch (RuntimeException | Error e) {
+      kill(); // it may be in the middle of the task
+      throw e;
     } catch (BrokenProtocolException e) {
       throw failed(e.publicReason(), e.getMessage(), e);
     } catch (IOException e) {
@@ -386,7 +391,12 @@ public final class ProcessTrainer implements LocalTrainer {
     long done = 0;
     while (true) {
       if (feeds) {
-        child.feed(batches, done);
+        try {
+          child.feed(batches, done);
+        } catch (TaskRefusedException e) {
+          cancel();
+          throw e;
+        }
       }
       ChildMessage answer = child.hear(TICK_MILLIS);
       if (answer != null) {

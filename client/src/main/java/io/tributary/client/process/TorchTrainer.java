@@ -16,6 +16,7 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AttentionRules;
+import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.PositionRules;
@@ -39,7 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.LongUnaryOperator;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -61,14 +62,14 @@ public final class TorchTrainer implements LocalTrainer {
   private static final List<String> PASSED_ON = List.of("CUDA_VISIBLE_DEVICES", "LD_LIBRARY_PATH");
 
   private final ModelTrainer own;
-  private final boolean fallsBack;
+  private final EngineRules rules;
   private final Path exchange;
   private final ProcessTrainer process;
   private volatile String toldOfJob;
 
-  private TorchTrainer(ModelTrainer own, boolean fallsBack, Path exchange, ProcessTrainer process) {
+  private TorchTrainer(ModelTrainer own, EngineRules rules, Path exchange, ProcessTrainer process) {
     this.own = own;
-    this.fallsBack = fallsBack;
+    this.rules = rules;
     this.exchange = exchange;
     this.process = process;
   }
@@ -103,10 +104,7 @@ public final class TorchTrainer implements LocalTrainer {
       return choice.device() == null
           ? own
           : new TorchTrainer(
-              own,
-              rules.kind() == EngineRules.Kind.AUTO,
-              exchange,
-              process(rules, choice.device(), threads, exchange));
+              own, rules, exchange, process(rules, choice.device(), threads, exchange));
     } catch (UserErrorException e) {
       own.close();
       throw e;
@@ -212,6 +210,7 @@ public final class TorchTrainer implements LocalTrainer {
     environment.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID"); // as the driver counts
     // Compiled code is executed: it must not lie where other users can write.
     environment.put("TORCHINDUCTOR_CACHE_DIR", exchange.resolve("compiled").toString());
+    environment.put("TMPDIR", exchange.toString());
     environment.putAll(rules.environment());
     return new ProcessTrainer(
         NAME,
@@ -222,8 +221,28 @@ public final class TorchTrainer implements LocalTrainer {
         System::nanoTime);
   }
 
-  /** What the package lacks for a model, in the job's words; null if nothing. */
-  static String missing(ModelConfig model) {
+  /**
+   * Checks that an engine does not refuse a job. Starts nothing.
+   *
+   * @throws TaskRefusedException with what it lacks
+   */
+  public static void requireAble(EngineRules rules, JobSpec job) {
+    boolean needsEngine = !job.asksStatistics() && !(job.modelConfig() instanceof ExternalConfig);
+    String missing = rules.kind() == EngineRules.Kind.PYTORCH && needsEngine ? missing(job) : null;
+    if (missing != null) {
+      throw new TaskRefusedException(
+          ("this site has engine: pytorch, which lacks %s. The site must state engine: auto or"
+                  + " engine: dl4j for this job")
+              .formatted(missing));
+    }
+  }
+
+  /** What the package lacks for a job, in the job's words; null if nothing. */
+  private static String missing(JobSpec job) {
+    if (job.protectsRecords()) {
+      return "privacy.protect record, because nobody can check the gradients of another process";
+    }
+    ModelConfig model = job.modelConfig();
     if (model instanceof TableConfig table) {
       return table.image() == null ? "models of tables (data.features)" : null;
     }
@@ -259,16 +278,8 @@ public final class TorchTrainer implements LocalTrainer {
    * @throws TaskRefusedException if it cannot, and the site has not left the choice open
    */
   private boolean takes(JobSpec job) {
-    String missing =
-        job.protectsRecords()
-            ? "privacy.protect record, because nobody can check the gradients of another process"
-            : missing(job.modelConfig());
-    if (missing != null && !fallsBack) {
-      throw new TaskRefusedException(
-          ("this site has engine: pytorch, which lacks %s. The site must state engine: auto or"
-                  + " engine: dl4j for this job")
-              .formatted(missing));
-    }
+    requireAble(rules, job);
+    String missing = missing(job);
     if (missing != null && !job.name().equals(toldOfJob)) {
       toldOfJob = job.name();
       LOG.info(
@@ -304,10 +315,15 @@ public final class TorchTrainer implements LocalTrainer {
     Map<String, Double> metrics = new LinkedHashMap<>();
     if (job.trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
       EvaluationTask before = new EvaluationTask(job, task.round(), task.weights());
-      metrics.put(JobSpec.HELD_OUT_ACCURACY, evaluated(before, control, all -> 0).accuracy());
+      metrics.put(JobSpec.HELD_OUT_ACCURACY, evaluated(before, control, false).accuracy());
     }
-    process.feed(new Batches(own, task));
-    LocalUpdate update = process.train(task, control);
+    LocalUpdate update =
+        twiceAtMost(
+            control,
+            relay -> {
+              process.feed(new Batches(own, task));
+              return process.train(task, relay);
+            });
     metrics.putAll(update.metrics());
     return new LocalUpdate(update.delta(), update.exampleCount(), metrics);
   }
@@ -315,39 +331,73 @@ public final class TorchTrainer implements LocalTrainer {
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
     return takes(task.job())
-        ? ModelTrainer.reported(task.job(), evaluated(task, control, all -> all))
+        ? ModelTrainer.reported(task.job(), evaluated(task, control, true))
         : own.evaluate(task, control);
   }
 
   /**
-   * Evaluates in the process, which counts batches.
+   * Evaluates in the process.
    *
-   * @param counted what the task counts of so many predictions
+   * @param counts whether its progress is the task's
    */
-  private Evaluation evaluated(
-      EvaluationTask task, TaskControl control, LongUnaryOperator counted) {
-    Batches batches = new Batches(own, task.job());
-    long all = counted.applyAsLong(batches.examples());
-    process.feed(batches);
-    LocalEvaluation said =
-        process.evaluate(
-            task,
-            new TaskControl() {
-              @Override
-              public void progress(long done, long total) {
-                control.progress(total == 0 ? 0 : done * all / total, total == 0 ? 0 : all);
-              }
+  private Evaluation evaluated(EvaluationTask task, TaskControl control, boolean counts) {
+    return twiceAtMost(
+        control,
+        relay -> {
+          Batches batches = new Batches(own, task.job());
+          relay.unitsInAll = counts ? batches.examples() : 0;
+          process.feed(batches);
+          LocalEvaluation said = process.evaluate(task, relay);
+          try {
+            return batches.scored(exchange, said.lossTotal());
+          } catch (IOException | BrokenProtocolException e) {
+            LOG.error("trainer={} its answers cannot be read: {}", NAME, e.toString());
+            throw new TaskRefusedException("this site's trainer gave no readable answers", e);
+          }
+        });
+  }
 
-              @Override
-              public void checkNotCancelled() {
-                control.checkNotCancelled();
-              }
-            });
+  /** A process that was killed costs no task: a new one does the same work again. */
+  private <R> R twiceAtMost(TaskControl control, Function<Relay, R> work) {
+    Relay relay = new Relay(control);
+    boolean failedBefore = process.hasFailed();
     try {
-      return batches.scored(exchange, said.lossTotal());
-    } catch (IOException | BrokenProtocolException e) {
-      LOG.error("trainer={} its answers cannot be read: {}", NAME, e.toString());
-      throw new TaskRefusedException("this site's trainer gave no answers that can be read", e);
+      return work.apply(relay);
+    } catch (TaskRefusedException e) {
+      if (failedBefore || !process.hasFailed()) {
+        throw e;
+      }
+      LOG.warn("trainer={} starts again, and repeats the task", NAME);
+      relay.lost = relay.done;
+      return work.apply(relay);
+    }
+  }
+
+  /** Turns the batches that a process counts into the task's progress, which must never fall. */
+  private static final class Relay implements TaskControl {
+    private final TaskControl task;
+    private long unitsInAll = -1; // of the task; -1 where they are batches
+    private long lost; // with the process before
+    private long done;
+
+    Relay(TaskControl task) {
+      this.task = task;
+    }
+
+    @Override
+    public void progress(long batches, long total) {
+      long all = unitsInAll < 0 ? total : unitsInAll;
+      if (total == 0 || all == 0) {
+        task.progress(0, 0);
+      } else {
+        done = lost + batches * all / total;
+        task.progress(done, lost + all);
+      }
+    }
+
+    @Override
+    public void checkNotCancelled() {
+      task.checkNotCancelled();
     }
   }
 

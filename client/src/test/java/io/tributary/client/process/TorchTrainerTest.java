@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -289,6 +290,41 @@ class TorchTrainerTest {
         .hasMessageContaining("training diverged");
     assertThat(distance(train(torch(job), job), first))
         .isLessThan(DEVICE.equals("cpu") ? 1e-30 : 1e-2);
+  }
+
+  @Test
+  void aProcessThatIsKilledCostsNoTaskAndProgressNeverFalls() {
+    JobSpec job = job("model: {SMALL}", "local: {learning-rate: 0.01, batch-size: 1, steps: 300}");
+    LocalUpdate undisturbed = train(torch(job), job);
+    List<Long> counts = new ArrayList<>();
+    String home = directory.resolve(kindOfData(job) + 0).toString();
+    TaskControl kills =
+        watched(
+            done -> {
+              if (done > 0 && counts.add(done) && counts.size() == 1) {
+                // The site sends at most 256 batches ahead, so the task cannot be over.
+                ProcessHandle.current()
+                    .children()
+                    .filter(child -> environmentOf(child).contains(home))
+                    .forEach(child -> killed += child.destroyForcibly() ? 1 : 0);
+              }
+            });
+    assumeTrue(Files.isDirectory(Path.of("/proc/self")), "it finds the process in /proc");
+    LocalUpdate found = torch(job).train(new TrainingTask(job, 1, NORTH, weights(job)), kills);
+    assertThat(distance(found, undisturbed)).isLessThan(DEVICE.equals("cpu") ? 1e-30 : 1e-2);
+    assertThat(counts).isSorted();
+    assertThat(killed).isPositive();
+  }
+
+  private int killed;
+
+  private static String environmentOf(ProcessHandle process) {
+    try {
+      Path file = Path.of("/proc", Long.toString(process.pid()), "environ");
+      return Files.readString(file, StandardCharsets.ISO_8859_1);
+    } catch (IOException e) {
+      return ""; // it has ended
+    }
   }
 
   @Tag("slow")
