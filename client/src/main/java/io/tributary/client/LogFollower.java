@@ -67,7 +67,8 @@ final class LogFollower {
         }
       }
     } catch (IOException e) {
-      LOG.error("cannot read receipts and logs: check the disk and its permissions", e);
+      LOG.error(
+          "cannot read receipts or repair logs ({}): make room, check permissions", OneLine.of(e));
     }
   }
 

@@ -66,6 +66,22 @@ final class LogFollowerTest {
   }
 
   @Test
+  void tellsADiskThatFailsOnConnectingInOneLine() throws Exception {
+    world.coordinator.offer(id, job, model);
+    world.start();
+    world.run(() -> Files.exists(world.home().resolve("receipts/" + TestJobs.RUN + "/1.receipt")));
+    Files.createDirectories(log());
+
+    try (LogCapture lines = new LogCapture(LogFollower.class.getName())) {
+      world.start();
+      world.run(() -> !lines.lines().isEmpty());
+
+      assertThat(lines.linesWithTrace()).isEmpty();
+      assertThat(lines.lines()).anyMatch(line -> line.contains("make room"));
+    }
+  }
+
+  @Test
   void doesNotWaitForEverForEntriesThatNeverCome() throws Exception {
     world.untilDone();
     world.coordinator.offer(id, job, model);
