@@ -15,6 +15,7 @@ import time
 import warnings
 
 PROGRESS_SECONDS = 0.1
+PIECE_VALUES = 1 << 18
 OLDEST_PYTORCH = (1, 13)
 LAYER_NORM_EPSILON = 1e-5  # of pictures; a transformer states its own
 
@@ -224,18 +225,19 @@ def sent(tensor, device):
 
 
 def read(path):
-    values = bytearray(os.path.getsize(path))
-    with open(path, "rb") as file:
-        file.readinto(values)
-    return torch.frombuffer(values, dtype=torch.float32)
+    """The file is mapped, not copied. The site leaves it as it is during a task."""
+    return torch.from_file(path, shared=False, size=os.path.getsize(path) // 4, dtype=torch.float32)
 
 
-def write(path, tensors):
+def write(path, pairs):
+    """Writes the difference of each pair, in pieces that stay in the processor's cache."""
+    values = bytearray(4 * PIECE_VALUES)
+    piece = torch.frombuffer(values, dtype=torch.float32)
     with open(path, "r+b") as file:
-        for tensor in tensors:
-            values = bytearray(4 * tensor.numel())
-            torch.frombuffer(values, dtype=torch.float32).copy_(tensor.flatten())
-            file.write(values)
+        for new, old in pairs:
+            for left, right in zip(new.cpu().flatten().split(PIECE_VALUES), old.flatten().split(PIECE_VALUES)):
+                torch.sub(left, right, out=piece[:len(left)])
+                file.write(memoryview(values)[:4 * len(left)])
 
 
 class Engine:
@@ -351,7 +353,7 @@ class Engine:
                 torch.nn.utils.clip_grad_norm_(self.trained, bound)
             optimizer.step()
         optimizer.zero_grad(set_to_none=True)
-        write(self.files["update"], (weight.detach().cpu() - first for weight, first in zip(self.trained, old)))
+        write(self.files["update"], zip((weight.detach() for weight in self.trained), old))
         return "trained", {"examples": self.task["examples"], "metrics": {"training-loss": total.item() / steps}}
 
     def evaluate(self, _order):
@@ -365,7 +367,8 @@ class Engine:
                 answers.append((outputs if self.model.classifies else (outputs.argmax(1) == targets).sum()).flatten().float())
         if not math.isfinite(total.item()):
             raise Refused(f"the held-out loss is {total.item()}: the model has diverged")
-        write(self.task["answers"], [torch.cat(answers)])
+        answers = torch.cat(answers)
+        write(self.task["answers"], [(answers, torch.zeros(len(answers)))])
         return "evaluated", {"loss-total": total.item(), "examples": self.task["examples"]}
 
     def serve(self):
