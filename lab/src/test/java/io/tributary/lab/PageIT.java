@@ -98,6 +98,10 @@ class PageIT {
       browser.await("Sign in");
       browser.open(PageServer.link(home.coordinatorHome(), true));
       browser.await("Round 1\\d of 40, running");
+      // A site that is killed between two tasks has no trouble to show. A silent one gets a task.
+      assertThat(run("sh", "-c", "kill -STOP " + federation.process("south").pid()))
+          .startsWith("0:");
+      browser.await("south\\s.*\\d s ago");
       federation.kill("south");
       browser.await("south\\s+away\\s+([5-9]|\\d\\d) s ago.*in .*round");
       browser.await("verified up to round");
