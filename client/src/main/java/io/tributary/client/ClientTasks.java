@@ -6,6 +6,7 @@ import io.tributary.client.TaskExecutor.Ending;
 import io.tributary.client.TaskExecutor.Ticket;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.FedBuff;
 import io.tributary.common.config.ConfigReader;
@@ -594,10 +595,16 @@ final class ClientTasks {
     closeQuietly(task, model);
     crash.reached(CrashMoment.MODEL_RECEIVED);
     TaskExecutor.Work<State> work =
-        switch (task.id.kind()) {
-          case TRAIN -> control -> new State.UpdateReady(training.train(order, model, control));
-          case EVALUATE ->
-              control -> new State.ReportReady(training.evaluate(order, model, control));
+        control -> {
+          try {
+            return switch (order.id().kind()) {
+              case TRAIN -> new State.UpdateReady(training.train(order, model, control));
+              case EVALUATE -> new State.ReportReady(training.evaluate(order, model, control));
+            };
+          } catch (Outbox.ChangedException damage) {
+            agentThread.execute(() -> damaged(task, "model", damage));
+            throw new TaskCancelledException(order.id().toString());
+          }
         };
     Ticket ticket =
         ports
@@ -613,6 +620,16 @@ final class ClientTasks {
                 ending -> agentThread.execute(() -> worked(task, ending)));
     // The ending is always handed over to this thread, so it comes after this line.
     task.state = new State.Working(ticket);
+  }
+
+  /** As after a start with a damaged file: the next connection brings the offer again. */
+  private void damaged(ClientTask task, String what, Outbox.ChangedException damage) {
+    if (task == current) {
+      drop(Level.WARN, damage.getMessage());
+      hangUp(
+          RefusalCode.REFUSAL_CODE_SHUTTING_DOWN,
+          "the " + what + " was damaged on this site's disk");
+    }
   }
 
   private void progressed(ClientTask task, long done, long total) {
@@ -697,11 +714,7 @@ final class ClientTasks {
     }
     transfer = null;
     if (failure != null && failure.getCause() instanceof Outbox.ChangedException damage) {
-      // As after a start with a damaged outbox: the next connection brings the offer again.
-      if (task == current) {
-        drop(Level.WARN, damage.getMessage());
-      }
-      hangUp(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "the update was damaged on this site's disk");
+      damaged(task, "update", damage);
     } else if (failure instanceof ChunkReadException) {
       // Over another connection it would fail alike: there is nothing to send.
       LOG.error("task={} cannot read its update", task.id, failure);

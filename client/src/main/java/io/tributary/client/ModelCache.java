@@ -1,12 +1,16 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.ChunkSet;
+import io.tributary.common.wire.ChunkSource;
 import io.tributary.common.wire.ChunkSpool;
 import io.tributary.common.wire.Manifest;
 import java.io.IOException;
+import java.nio.ByteOrder;
+import java.nio.FloatBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -132,11 +136,18 @@ final class ModelCache {
 
     @Override
     public float[] weights() throws IOException {
-      float[] weights = new float[Math.toIntExact(spool.manifest().totalBytes() / Float.BYTES)];
-      try (FloatFile file = FloatFile.open(spool.file())) {
-        file.read(0, weights, 0, weights.length);
+      Manifest model = spool.manifest();
+      ChunkSource file = new Outbox.Checked(spool.file(), model);
+      FloatBuffer weights = FloatBuffer.allocate(Math.toIntExact(model.totalBytes() / Float.BYTES));
+      ByteBuf bytes = Unpooled.buffer(model.chunkLength(0));
+      for (int chunk = 0; chunk < model.chunkCount(); chunk++) {
+        file.read(chunk, bytes);
+        FloatBuffer values = bytes.nioBuffer().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
+        int read = values.remaining() * Float.BYTES; // a chunk may end inside a value
+        weights.put(values);
+        bytes.skipBytes(read).discardReadBytes();
       }
-      return weights;
+      return weights.array();
     }
 
     @Override

@@ -25,7 +25,11 @@ interface ModelDownload extends AutoCloseable {
   /** Whether the whole model is here. */
   boolean complete();
 
-  /** The whole model's parameters, never to be changed. */
+  /**
+   * The whole model's parameters, never to be changed.
+   *
+   * @throws Outbox.ChangedException if the disk has changed them since they were verified
+   */
   float[] weights() throws IOException;
 
   /** Takes no more chunks; what is here stays for the next task. */

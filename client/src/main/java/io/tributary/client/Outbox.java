@@ -186,7 +186,7 @@ final class Outbox {
   }
 
   /** Hands out no chunk that has changed on the disk. */
-  private record Checked(Path file, Manifest manifest) implements ChunkSource {
+  record Checked(Path file, Manifest manifest) implements ChunkSource {
     @Override
     public void read(int index, ByteBuf into) throws IOException {
       int start = into.writerIndex();
@@ -197,7 +197,7 @@ final class Outbox {
     }
   }
 
-  /** The bytes of an update are not those that were written. */
+  /** The bytes of an update or a model are not those that were written. */
   static final class ChangedException extends IOException {
     private static final long serialVersionUID = 1L;
 

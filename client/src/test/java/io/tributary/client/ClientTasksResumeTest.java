@@ -222,6 +222,32 @@ final class ClientTasksResumeTest {
   }
 
   @Test
+  void fetchesAgainWhatChangesOnTheDiskBeforeTheModelIsRead() throws Exception {
+    FakeCoordinator.Peer first = site.coordinator().awaitSite();
+    first.offer(id, job, model);
+    ChunkSet spoilt = ChunkSet.none(first.expectAccepted(model).size());
+    spoilt.add(0);
+    first.sendModel(id, model, spoilt);
+    first.offer(id, job, model);
+    assertThat(first.expectAccepted(model)).isEqualTo(spoilt.complement());
+    Path file = SiteHome.newestFirst(site.config().homePath().resolve("models"), "*.model").get(0);
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[0] ^= 1;
+    Files.write(file, bytes);
+
+    first.sendModel(id, model, spoilt.complement());
+    assertThat(first.awaitClosed()).contains("the model was damaged on this site's disk");
+    assertThat(trainer.trained()).isEmpty();
+    FakeCoordinator.Peer second = site.coordinator().awaitSite();
+    second.offer(id, job, model);
+    assertThat(second.expectAccepted(model)).isEqualTo(spoilt);
+    second.sendModel(id, model, spoilt);
+    second.expect(MessageCase.UPLOAD_OFFER);
+
+    assertThat(trainer.trained()).hasSize(1);
+  }
+
+  @Test
   void logsACutUploadInOneLine() throws Exception {
     try (LogCapture log = new LogCapture(ClientTasks.class.getName())) {
       FakeCoordinator.Peer peer = site.coordinator().awaitSite();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.tributary.common.store.FloatFile;
 import io.tributary.common.wire.ChunkSpool;
 import io.tributary.common.wire.Manifest;
 import java.io.IOException;
@@ -56,6 +57,19 @@ class ModelCacheTest {
     second[0]++;
     try (ChunkSpool spool = cache(2).open(manifest(second), false)) {
       assertThat(spool.lacking().cardinality()).isEqualTo(CHUNKS);
+    }
+  }
+
+  @Test
+  void weightsAreReadAcrossChunksThatEndInsideAValue() throws IOException {
+    float[] weights = {1.1f, -2.2f, 3.3f, 4.4f, 5.5f};
+    for (int chunkBytes : new int[] {1, 3, 7, 8, 64}) {
+      Manifest model = Manifest.of(FloatFile.bytes(weights), chunkBytes);
+      Files.write(
+          directory.resolve(model.digest().hex() + ".model"), FloatFile.bytes(weights).array());
+      try (ModelDownload download = cache(chunkBytes).receive(model, false, () -> {})) {
+        assertThat(download.weights()).isEqualTo(weights);
+      }
     }
   }
 

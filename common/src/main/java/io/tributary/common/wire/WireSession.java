@@ -369,7 +369,8 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     }
     Refusal refusal = Refusal.newBuilder().setCode(code).setReason(reason).build();
     outbound.write(Envelope.newBuilder().setRefusal(refusal).build());
-    leave("refused the peer: " + refusal(code, reason));
+    boolean blameless = code == RefusalCode.REFUSAL_CODE_SHUTTING_DOWN;
+    leave((blameless ? "hung up: " : "refused the peer: ") + refusal(code, reason));
     linger();
   }
 
