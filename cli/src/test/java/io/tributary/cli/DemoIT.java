@@ -51,6 +51,7 @@ class DemoIT {
 
   @Test
   @Tag("slow")
+  @Tag("repeats")
   void soItDoesWithTheJobAsItIsShipped() throws Exception {
     small = false;
     endsWithOneJsonObjectAndASiteKilledAndBack();
