@@ -205,10 +205,7 @@ public record SitePolicy(
     ExternalConfig external = job.model().external();
     if (jobs != null && !allows(jobs, job.name(), List.of(Sha256.hex(job.toJson())))) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
-    } else if (job.asksStatistics()
-        && !Objects.requireNonNullElse(
-            statistics,
-            maxEpsilon == null && leastSum == null && metrics == null && models == null)) {
+    } else if (job.asksStatistics() && !givesStatistics()) {
       why = NO_STATISTICS;
     } else if (models != null
         && !job.asksStatistics()
@@ -372,6 +369,12 @@ public record SitePolicy(
   /** Length of the job's model blob: its flat vector as floats. */
   static long modelBytes(JobSpec job) {
     return (long) job.modelConfig().layout().parameterCount() * Float.BYTES;
+  }
+
+  /** Whether exact counts may leave: as statistics, or in the answer to a check. */
+  boolean givesStatistics() {
+    return Objects.requireNonNullElse(
+        statistics, maxEpsilon == null && leastSum == null && metrics == null && models == null);
   }
 
   /** The same at a site with a privacy budget. */

@@ -151,15 +151,21 @@ final class TaskAdmission {
     try {
       policy.objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
       JobSpec here = job.rounds() == 0 ? job : training.chosen(job);
-      return guarded(
-          here,
-          () ->
-              trainer.check(
-                  here,
-                  plan ->
-                      policy
-                          .objectionToSteps(plan.steps() * job.passes())
-                          .ifPresent(TaskAdmission::refuseFor)));
+      SiteCheck found =
+          guarded(
+              here,
+              () ->
+                  trainer.check(
+                      here,
+                      plan ->
+                          policy
+                              .objectionToSteps(plan.steps() * job.passes())
+                              .ifPresent(TaskAdmission::refuseFor)));
+      // Two counts that differ by one tell of one person.
+      return policy.givesStatistics()
+          ? found
+          : new SiteCheck(
+              null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
     } catch (TaskRefusedException e) {
       return new SiteCheck(null, e.getMessage());
     }

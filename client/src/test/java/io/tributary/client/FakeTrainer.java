@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /** Adds one thousandth to every weight, as often and as slowly as a test wants, and counts. */
-final class FakeTrainer implements LocalTrainer {
+class FakeTrainer implements LocalTrainer {
   static final float STEP = 0.001f;
 
   private final List<TrainingTask> trained = new CopyOnWriteArrayList<>();

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
@@ -12,6 +14,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Digest;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
 import java.nio.file.Path;
@@ -19,9 +22,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -166,6 +171,25 @@ class SitePolicyTest {
     assertThat(policy.quietAt(Instant.parse("2026-12-" + within + ":00Z"))).isPresent();
     assertThat(policy.quietAt(Instant.parse("2026-12-" + outside + ":00Z"))).isEmpty();
     assertThatThrownBy(() -> policy("quiet-hours: x" + hours)).hasMessageContaining("write it as");
+  }
+
+  @Test
+  void aSiteThatRefusesStatisticsAnswersACheckWithoutCounts() {
+    LocalTrainer counting =
+        new FakeTrainer() {
+          @Override
+          public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+            return new SiteCheck(139L, List.of("age"), Map.of("disease", 161L), List.of(), "no");
+          }
+        };
+    Function<String, SiteCheck> answer =
+        yaml -> TaskAdmission.check(job, policy(yaml), SiteTraining.AS_THE_JOB_SAYS, counting);
+
+    assertThat(answer.apply("least-cell: 10")).isEqualTo(counting.check(job, any -> {}));
+    for (String bound : List.of("statistics: false", "metrics: []")) {
+      assertThat(answer.apply(bound))
+          .isEqualTo(new SiteCheck(null, List.of("age"), Map.of(), List.of(), "no"));
+    }
   }
 
   @Test
