@@ -4,6 +4,9 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.TrainingEngine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -55,7 +58,23 @@ public final class Main {
     commandLine.setExecutionStrategy(new CommandLine.RunLast());
     int exitCode = run(commandLine, arguments);
     LiveLine.finish();
+    if (exitCode == 0 && System.out.checkError() && !printsIntoAPipe()) {
+      commandLine
+          .getErr()
+          .println(
+              "tributary: standard output is incomplete, for it cannot be written: make room, or send it elsewhere");
+      exitCode = UserErrorException.Kind.FAILED.exitCode();
+    }
     System.exit(exitCode);
+  }
+
+  /** A reader that has seen enough, such as {@code head}, is no failure. */
+  private static boolean printsIntoAPipe() {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().startsWith("pipe:");
+    } catch (IOException e) {
+      return false; // not Linux
+    }
   }
 
   /** Asked for late: the first logger reads the level. */

@@ -40,7 +40,10 @@ final class NewOutput {
     } catch (IOException e) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
-          out + " cannot be written (" + e.getMessage() + "): free some space or name another",
+          out
+              + " cannot be written ("
+              + e.getMessage()
+              + "): check its directory's room and permissions, or name another",
           e);
     }
   }

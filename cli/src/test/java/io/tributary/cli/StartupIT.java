@@ -2,6 +2,7 @@ package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What stands between a small command and its first line: the classes that the JVM loads. */
@@ -62,6 +65,19 @@ class StartupIT {
     copy(DISTRIBUTION.resolve("lib"), moved.resolve("lib"));
     assertThat(loaded(moved, "job", "--help"))
         .anyMatch(line -> line.contains(" io.tributary.cli.JobCommand "));
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void outputThatIsLostFailsTheCommandUnlessItsReaderHasLeft() throws Exception {
+    ProcessBuilder help = new ProcessBuilder(DISTRIBUTION + "/bin/tributary", "job", "--help");
+    Process unread = help.start();
+    unread.getInputStream().close();
+    assertThat(unread.waitFor()).isZero();
+
+    Process full = help.redirectOutput(new File("/dev/full")).start();
+    assertThat(full.errorReader().lines()).singleElement().asString().contains("is incomplete");
+    assertThat(full.waitFor()).isOne();
   }
 
   /** The files of a directory, with their dates, without what lies deeper. */
