@@ -30,6 +30,11 @@ interface ClientStorage {
     return Optional.empty();
   }
 
+  /** Whether {@link #restore} has dropped a damaged update, which may be counted already. */
+  default boolean lostAnUpdate() {
+    return false;
+  }
+
   /**
    * Starts to receive a model, or finds it received already, whole or in part.
    *

@@ -102,6 +102,7 @@ final class ClientTasks {
   private ClientTask late; // work that goes on without an open task; else null
   private final Deque<Asked> asked = new ArrayDeque<>(); // the newest first
   private UpdateTerms lastTerms;
+  private boolean missesReceipt; // of an update that the outbox has lost
 
   /** A task that has ended, for the site's page. */
   record Asked(Instant at, TaskId task, String outcome) {}
@@ -148,6 +149,7 @@ final class ClientTasks {
     this.agentThread = agentThread;
     this.crash = crash;
     this.current = storage.restore().map(ClientTask::restored).orElse(null);
+    this.missesReceipt = storage.lostAnUpdate();
   }
 
   /** The task at hand, if any. */
@@ -745,7 +747,11 @@ final class ClientTasks {
       waitingOffer = null; // taken back before it was looked at
     }
     if (current == null || !current.id.equals(id)) {
-      LOG.info("task={} outcome {} ignored: it is not at hand", id, outcome.getCode());
+      if (missesReceipt && outcome.hasReceipt()) {
+        keepMissedReceipt(id, outcome.getReceipt());
+      } else {
+        LOG.info("task={} outcome {} ignored: it is not at hand", id, outcome.getCode());
+      }
       return;
     }
     switch (outcome.getCode()) {
@@ -764,6 +770,20 @@ final class ClientTasks {
     TaskOffer next = waitingOffer;
     if (next != null && isConnected()) {
       offered(next);
+    }
+  }
+
+  /** The update is gone, so only signature, site and task can be checked. One such is kept. */
+  private void keepMissedReceipt(TaskId id, SignedStatement statement) {
+    try {
+      Receipt receipt = ports.verifier().receipt(statement);
+      if (!receipt.site().equals(setup.site()) || !receipt.task().equals(id)) {
+        throw new StatementException("it is of another site or task");
+      }
+      missesReceipt = storage.keepReceipt(statement, id) == ReceiptStore.Kept.KNOWN;
+      LOG.info("task={} its receipt is kept, though its update has left the outbox", id);
+    } catch (StatementException | IOException e) {
+      LOG.error("task={} its receipt is not kept: {}", id, OneLine.of(e));
     }
   }
 

@@ -79,6 +79,11 @@ final class HomeStorage implements ClientStorage {
     return all.stream().filter(this::lacksReceipt).findFirst();
   }
 
+  @Override
+  public boolean lostAnUpdate() {
+    return outbox.wasDamaged() || privateOutboxes.values().stream().anyMatch(Outbox::wasDamaged);
+  }
+
   private boolean lacksReceipt(ReadyUpdate left) {
     try {
       if (receipts.holdsReceiptOf(left)) {

@@ -55,6 +55,7 @@ final class Outbox {
   private final Path prepared;
   private final WireLimits limits;
   private ReadyUpdate held; // guarded by this
+  private boolean damaged; // likewise
 
   Outbox(Path directory, WireLimits limits) {
     this.directory = directory;
@@ -92,6 +93,7 @@ final class Outbox {
           held = read;
           LOG.info("task={} update {} is in the outbox", held.task(), held.manifest());
         } catch (DamagedException e) {
+          damaged = true;
           drop(e.getMessage());
         }
       } else if (Files.exists(update)) {
@@ -106,6 +108,11 @@ final class Outbox {
           e);
     }
     return Optional.ofNullable(held);
+  }
+
+  /** Whether {@link #restore} has dropped an update that an earlier process may have sent. */
+  synchronized boolean wasDamaged() {
+    return damaged;
   }
 
   private ReadyUpdate read(Path entry) throws IOException, DamagedException {

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Envelope.MessageCase;
 import io.tributary.common.wire.v1.OutcomeCode;
+import io.tributary.common.wire.v1.TaskOutcome;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -227,6 +229,41 @@ final class SiteCrashTest {
 
     assertThat(world.trainer.trained()).hasSize(2);
     assertThat(world.coordinator.uploads.get(id).bytes()).isEqualTo(bytesWithoutCrash());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"update", "entry", "nothing"})
+  void keepsAReceiptThatItDidNotAskForOnlyAfterItsOutboxWasDamaged(String damaged)
+      throws Exception {
+    SiteWorld world = world();
+    world.coordinator.losesOutcome = true;
+    world.run(() -> world.coordinator.times(MessageCase.UPLOAD_COMMIT) == 1);
+    Path outbox = world.home().resolve("outbox");
+    if (damaged.equals("nothing")) {
+      Files.delete(outbox.resolve("entry"));
+    } else {
+      byte[] bytes = Files.readAllBytes(outbox.resolve(damaged));
+      bytes[bytes.length / 2] ^= 1;
+      Files.write(outbox.resolve(damaged), bytes);
+    }
+    world.coordinator.moveOn();
+    world.start();
+    world.run(world.coordinator::isConnected);
+
+    for (TaskId named : List.of(FakeCoordinator.train(2, 1), id)) {
+      world.coordinator.send(
+          Envelope.newBuilder()
+              .setTaskOutcome(
+                  TaskOutcome.newBuilder()
+                      .setKey(named.toProto())
+                      .setCode(OutcomeCode.OUTCOME_CODE_ACCEPTED)
+                      .setReceipt(world.coordinator.uploads.get(id).receipt)));
+      world.settle();
+    }
+
+    assertThat(Files.exists(receipt(world, 1))).isEqualTo(!damaged.equals("nothing"));
+    assertThat(receipt(world, 2)).as("the receipt is of another task").doesNotExist();
+    assertThat(world.trainer.trained()).hasSize(1);
   }
 
   @Test
