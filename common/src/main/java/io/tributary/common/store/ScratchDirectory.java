@@ -61,7 +61,8 @@ public final class ScratchDirectory implements AutoCloseable {
     delete();
   }
 
-  private void delete() {
+  /** One at a time: a walk fails on what another deletes, and the process ends with the hook. */
+  private synchronized void delete() {
     try {
       deleteTree(path);
     } catch (IOException | UncheckedIOException e) {
