@@ -348,7 +348,7 @@ public final class ProcessTrainer implements LocalTrainer {
             "hello",
             ChildMessage::hello,
             limits.startMillis(),
-            limits.startMillis(),
+            Long.MAX_VALUE, // it may be silent until it greets
             control);
     if (hello.version() != VERSION) {
       throw new BrokenProtocolException(
