@@ -296,7 +296,7 @@ public final class ProcessTrainer implements LocalTrainer {
                   "planned",
                   ChildMessage::planned,
                   limits.startMillis(),
-                  limits.startMillis(),
+                  Long.MAX_VALUE, // one limit, not two that race
                   control);
           if (site != null && site.noise() != null && !Boolean.TRUE.equals(said.noisy())) {
             throw new TaskRefusedException(
