@@ -385,11 +385,12 @@ public final class RoundMachine {
     } else {
       return new Collecting(roster, startedMillis, tasks);
     }
+    closing += " with " + durable + (durable == 1 ? " update" : " updates");
     if (durable < plan.quorum()) {
-      String reason = closing + " with " + durable + " updates of a quorum of " + plan.quorum();
+      String reason = closing + " of a quorum of " + plan.quorum();
       return abort(next, now, reason, roster.attempt() >= plan.maxAttempts(), tasks, effects);
     }
-    return close(next, now, closing + " with " + durable + " updates", tasks, effects);
+    return close(next, now, closing, tasks, effects);
   }
 
   private RoundState open(

@@ -104,7 +104,7 @@ class RestartTest {
 
     RoundRecord record = world.records().get(1);
     assertThat(record.outcome()).isEqualTo("committed");
-    assertThat(record.reason()).startsWith("the deadline of 10000 ms passed with 1 updates");
+    assertThat(record.reason()).isEqualTo("the deadline of 10000 ms passed with 1 update");
     assertThat(started[0]).isBetween(3_000L, 5_000L);
     AttemptRow row = world.ledger.attempt(world.run.runId(), 1).orElseThrow();
     assertThat(row.elapsedMillis()).isEqualTo(10_000);

@@ -176,7 +176,7 @@ class RoundMachineTest {
     assertThat(play.state).isInstanceOf(Collecting.class);
     assertThat(play.after(1).state).isInstanceOf(Aggregating.class);
     assertThat(play.siteState(1).reason())
-        .contains("still offered", "deadline of 10000 ms passed with 1 updates");
+        .contains("still offered", "deadline of 10000 ms passed with 1 update");
   }
 
   @Test
@@ -187,7 +187,7 @@ class RoundMachineTest {
         .isInstanceOfSatisfying(Aborted.class, aborted -> assertThat(aborted.last()).isFalse());
     assertThat(play.effects(RecordAttempt.class))
         .singleElement()
-        .satisfies(attempt -> assertThat(attempt.reason()).contains("1 updates of a quorum of 2"));
+        .satisfies(attempt -> assertThat(attempt.reason()).contains("1 update of a quorum of 2"));
     assertThat(play.effects(Conclude.class))
         .singleElement()
         .returns(Outcome.WITHDRAWN, Conclude::outcome)
