@@ -3,6 +3,7 @@ package io.tributary.certs;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.certs.CertificateIssuer.Issued;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.store.DurableFiles;
@@ -309,7 +310,9 @@ public final class CertificateAuthority {
       DurableFiles.writeAll(entries);
     } catch (IOException e) {
       throw failed(
-          "certificates cannot be written (" + e + "): choose a directory that you may write to",
+          "certificates cannot be written ("
+              + OneLine.of(e)
+              + "): choose a directory that you may write to",
           e);
     }
     return written;

@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.CertificateFiles;
@@ -138,7 +139,8 @@ public final class SigningRequest {
           keyFile, PemFiles.pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
     } catch (IOException e) {
       throw failed(
-          "the key cannot be written (" + e + "): choose a --dir that you may write to", e);
+          "the key cannot be written (" + OneLine.of(e) + "): choose a --dir that you may write to",
+          e);
     }
     return new SigningRequest(der);
   }

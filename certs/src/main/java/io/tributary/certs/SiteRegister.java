@@ -7,6 +7,7 @@ import io.tributary.certs.CertificateIssuer.Issued;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ClosestName;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
@@ -616,7 +617,7 @@ public final class SiteRegister {
     } catch (IOException | UncheckedIOException e) {
       throw failed(
           "%s cannot be read (%s): check its permissions, or restore it from a backup"
-              .formatted(folder, e),
+              .formatted(folder, OneLine.of(e)),
           e);
     }
   }
@@ -646,7 +647,8 @@ public final class SiteRegister {
         return change.make();
       } catch (IOException e) {
         throw failed(
-            "%s cannot be written (%s): check its permissions and its disk".formatted(directory, e),
+            "%s cannot be written (%s): check its permissions and its disk"
+                .formatted(directory, OneLine.of(e)),
             e);
       }
     }

@@ -11,6 +11,7 @@ import io.tributary.certs.SiteRegister;
 import io.tributary.certs.Validity;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.HomeLock;
@@ -507,7 +508,8 @@ final class CertsCommand extends Noun {
               answer.write(PemFiles.pem(List.of(root)));
             });
       } catch (IOException e) {
-        throw failed(target + " cannot be written (" + e + "): choose another --out", e);
+        throw failed(
+            target + " cannot be written (" + OneLine.of(e) + "): choose another --out", e);
       }
       done("signed", "site", site, "key", Certificates.fingerprint(request.key()));
       out().println(target);

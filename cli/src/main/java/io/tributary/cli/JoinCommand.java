@@ -263,7 +263,8 @@ final class JoinCommand extends Verb {
       }
     } catch (IOException e) {
       throw failed(
-          "a file cannot be written (%s): mend that, and run the same command again".formatted(e),
+          "a file cannot be written (%s): mend that, and run the same command again"
+              .formatted(OneLine.of(e)),
           e);
     }
     return then.service || then.noStart
@@ -464,7 +465,7 @@ final class JoinCommand extends Verb {
     } catch (IOException e) {
       throw failed(
           "the certificate cannot be written (%s): mend that, and run the same command again"
-              .formatted(e),
+              .formatted(OneLine.of(e)),
           e);
     }
   }

@@ -4,6 +4,7 @@ import io.tributary.cli.log.LedgerAgreement;
 import io.tributary.cli.log.LogOrigin;
 import io.tributary.cli.log.LogView;
 import io.tributary.cli.log.SignedLog;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.receipts.LogChain;
@@ -169,7 +170,9 @@ final class LogCommand extends Noun {
         return summary.get(0);
       } catch (IOException e) {
         throw new UserErrorException(
-            Kind.FAILED, out + " cannot be written (" + e + "): name another file by --out", e);
+            Kind.FAILED,
+            out + " cannot be written (" + OneLine.of(e) + "): name another file by --out",
+            e);
       }
     }
   }

@@ -2,6 +2,7 @@ package io.tributary.cli;
 
 import io.tributary.cli.log.LogOrigin;
 import io.tributary.cli.log.SignedLog;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.model.KebabCase;
@@ -75,7 +76,9 @@ final class LogReplayCommand extends Verb {
       return origin.withLedger(ledger -> replay(ledger, verifier, own.path()));
     } catch (IOException e) {
       throw new UserErrorException(
-          Kind.FAILED, "no directory for the replay (" + e + "): name one by --scratch", e);
+          Kind.FAILED,
+          "no directory for the replay (" + OneLine.of(e) + "): name one by --scratch",
+          e);
     }
   }
 
@@ -105,7 +108,9 @@ final class LogReplayCommand extends Verb {
       }
     } catch (IOException e) {
       throw new UserErrorException(
-          Kind.FAILED, "--scratch is " + directory + ", which cannot be read (" + e + ")", e);
+          Kind.FAILED,
+          "--scratch is " + directory + ", which cannot be read (" + OneLine.of(e) + ")",
+          e);
     }
   }
 

@@ -340,7 +340,9 @@ final class PredictCommand extends Verb {
                   rows++;
                 } catch (IOException e) {
                   throw UserErrorException.failed(
-                      "the answers cannot be written (" + e + "): make room, or name another --out",
+                      "the answers cannot be written ("
+                          + OneLine.of(e)
+                          + "): make room, or name another --out",
                       e);
                 }
               });

@@ -3,6 +3,7 @@ package io.tributary.cli;
 import io.tributary.client.ReceiptAudit;
 import io.tributary.client.ReceiptAudit.Finding;
 import io.tributary.client.ReceiptAudit.Verdict;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -36,7 +37,7 @@ final class ReceiptsCommand extends Noun {
         throw new UserErrorException(
             UserErrorException.Kind.FAILED,
             "the receipts or logs in this site's home cannot be read (%s): check its permissions;"
-                    .formatted(e)
+                    .formatted(OneLine.of(e))
                 + " nothing was changed",
             e);
       }

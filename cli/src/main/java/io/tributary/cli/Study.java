@@ -11,6 +11,7 @@ import io.tributary.cli.simulate.Trials;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
@@ -336,7 +337,12 @@ final class Study implements Supplier<Activity> {
       write();
     } catch (IOException e) {
       throw UserErrorException.failed(
-          "the runs cannot be written to " + folder + " (" + e + "): name another --out", e);
+          "the runs cannot be written to "
+              + folder
+              + " ("
+              + OneLine.of(e)
+              + "): name another --out",
+          e);
     }
     List<Run> open = runs.values().stream().filter(run -> !run.ended).toList();
     foundEnded = runs.size() - open.size();

@@ -211,7 +211,7 @@ public final class Approvals {
   private UserErrorException unusable(IOException e) {
     return UserErrorException.failed(
         "%s cannot be used (%s): ask as the site's user, and check its disk"
-            .formatted(directory, e),
+            .formatted(directory, OneLine.of(e)),
         e);
   }
 }

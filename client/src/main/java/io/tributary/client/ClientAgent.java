@@ -8,6 +8,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.runtime.Daemons;
@@ -191,7 +192,9 @@ public final class ClientAgent implements AutoCloseable {
               config.admin() == null ? 0 : config.admin().port(),
               new SitePage(config, core, site, certificate::end, audit));
     } catch (IOException e) {
-      throw failed("home %s cannot be written (%s): check its disk".formatted(home.home(), e), e);
+      throw failed(
+          "home %s cannot be written (%s): check its disk".formatted(home.home(), OneLine.of(e)),
+          e);
     }
   }
 

@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
@@ -104,7 +105,7 @@ final class Outbox {
           UserErrorException.Kind.FAILED,
           ("the outbox %s cannot be read (%s): check the disk and its permissions; nothing in it"
                   + " was sent")
-              .formatted(directory, e),
+              .formatted(directory, OneLine.of(e)),
           e);
     }
     return Optional.ofNullable(held);

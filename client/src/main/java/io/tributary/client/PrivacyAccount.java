@@ -9,6 +9,7 @@ import io.tributary.client.SpendFile.Plan;
 import io.tributary.client.data.Records;
 import io.tributary.client.train.PrivateData;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -180,7 +181,12 @@ public final class PrivacyAccount {
       account.file.settle();
     } catch (IOException e) {
       throw failed(
-          "the spend file in " + home + " cannot be written (" + e + "): check its disk", e);
+          "the spend file in "
+              + home
+              + " cannot be written ("
+              + OneLine.of(e)
+              + "): check its disk",
+          e);
     }
     return account;
   }
@@ -257,7 +263,8 @@ public final class PrivacyAccount {
       open(lock.home(), site.privacy(), Clock.systemUTC())
           .write(Line.missing(name, rounds, sigma, rate, steps, judgeSigma));
     } catch (IOException e) {
-      throw failed("the line was not written (" + e + "): check the disk of " + site.home(), e);
+      throw failed(
+          "the line was not written (" + OneLine.of(e) + "): check the disk of " + site.home(), e);
     }
   }
 

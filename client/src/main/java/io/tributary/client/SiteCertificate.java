@@ -3,6 +3,7 @@ package io.tributary.client;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.netty.handler.ssl.SslContext;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.Certificates;
@@ -149,7 +150,7 @@ final class SiteCertificate {
           site,
           end,
           e instanceof IOException
-              ? files.certificate() + " cannot be replaced (" + e + ")"
+              ? files.certificate() + " cannot be replaced (" + OneLine.of(e) + ")"
               : e.getMessage());
     }
   }

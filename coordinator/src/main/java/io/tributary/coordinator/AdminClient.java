@@ -233,7 +233,12 @@ public final class AdminClient implements JobReader {
           e);
     } catch (IOException e) {
       throw failed(
-          "the coordinator of home " + home + " does not answer (" + e + "): is it running?", e);
+          "the coordinator of home "
+              + home
+              + " does not answer ("
+              + OneLine.of(e)
+              + "): is it running?",
+          e);
     }
   }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
@@ -409,7 +410,8 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
               .readNBytes(PIECE_BYTES));
     } catch (IOException e) {
       throw UserErrorException.failed(
-          "the model of job %s cannot be read (%s): if the job runs, ask again".formatted(name, e),
+          "the model of job %s cannot be read (%s): if the job runs, ask again"
+              .formatted(name, OneLine.of(e)),
           e);
     }
   }

@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.HostNames;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteCertificates;
@@ -203,7 +204,7 @@ public final class CoordinatorServer implements AutoCloseable {
     } catch (IOException e) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
-          "the coordinator cannot use its home " + config.home() + ": " + e,
+          "the coordinator cannot use its home " + config.home() + ": " + OneLine.of(e),
           e);
     } catch (LedgerException e) {
       throw new UserErrorException(UserErrorException.Kind.FAILED, e.getMessage(), e);

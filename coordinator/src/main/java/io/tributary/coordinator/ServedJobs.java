@@ -870,7 +870,7 @@ final class ServedJobs implements Jobs {
       throw failed(
           ("the coordinator cannot use %s (%s); nothing is lost: put that right and start it again,"
                   + " it goes on where it stood")
-              .formatted(directory.root(), e),
+              .formatted(directory.root(), OneLine.of(e)),
           e);
     }
   }

@@ -2,6 +2,7 @@ package io.tributary.cli.log;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.receipts.LogChain;
 import io.tributary.common.receipts.LogEntry;
@@ -92,7 +93,8 @@ public record SignedLog(String title, Entries entries) {
               + " it with the copies of the coordinator and of other sites",
           e);
     } catch (IOException e) {
-      throw failed(title + " cannot be read (" + e + "): check the path and its permissions", e);
+      throw failed(
+          title + " cannot be read (" + OneLine.of(e) + "): check the path and its permissions", e);
     }
     return chain
         .summary()
@@ -110,7 +112,8 @@ public record SignedLog(String title, Entries entries) {
     try {
       good.entry(statement, entry);
     } catch (IOException e) {
-      throw failed("the entry cannot be written (" + e + "): make room and try again", e);
+      throw failed(
+          "the entry cannot be written (" + OneLine.of(e) + "): make room and try again", e);
     }
   }
 

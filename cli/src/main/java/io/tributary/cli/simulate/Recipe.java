@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.cli.demo.FetchedFiles;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.store.DurableFiles;
@@ -175,7 +176,12 @@ public record Recipe(
       }
     } catch (IOException e) {
       throw UserErrorException.failed(
-          "the data cannot be written to " + directory + " (" + e + "): name another --out", e);
+          "the data cannot be written to "
+              + directory
+              + " ("
+              + OneLine.of(e)
+              + "): name another --out",
+          e);
     }
   }
 

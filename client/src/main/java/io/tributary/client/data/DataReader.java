@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import java.io.IOException;
@@ -53,7 +54,9 @@ public final class DataReader {
         problems.unreadable(file, null, "the file " + e.getMessage());
       } catch (IOException e) {
         problems.unreadable(
-            file, null, "cannot be read (" + e + "): check that it is there and readable");
+            file,
+            null,
+            "cannot be read (" + OneLine.of(e) + "): check that it is there and readable");
       }
     }
     TextDataset dataset = collector.dataset();

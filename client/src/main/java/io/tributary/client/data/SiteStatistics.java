@@ -116,7 +116,7 @@ public final class SiteStatistics {
     } catch (IOException e) {
       throw Rows.failed(
           "the answers in %s cannot be used (%s): restore them, or check the disk"
-              .formatted(directory, e),
+              .formatted(directory, OneLine.of(e)),
           e);
     }
     return new Statistics(columns);

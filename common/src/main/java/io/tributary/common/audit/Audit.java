@@ -135,7 +135,7 @@ public final class Audit implements AutoCloseable {
     } catch (IOException e) {
       throw UserErrorException.failed(
           "the audit cannot be written, so nothing was done (%s): make room, or check its permissions"
-              .formatted(e),
+              .formatted(OneLine.of(e)),
           e);
     }
   }
@@ -382,7 +382,7 @@ public final class Audit implements AutoCloseable {
     } catch (IOException e) {
       throw UserErrorException.failed(
           "no audit can be read in %s (%s): its first start makes it, and only its user may read it"
-              .formatted(home, e),
+              .formatted(home, OneLine.of(e)),
           e);
     }
   }

@@ -1,5 +1,12 @@
 package io.tributary.common.config;
 
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -12,11 +19,23 @@ public final class OneLine {
 
   private static final String CUT = "...";
 
+  private static final Map<Class<?>, String> REASONS =
+      Map.of(
+          AccessDeniedException.class, "permission denied",
+          NoSuchFileException.class, "no such file or directory",
+          FileAlreadyExistsException.class, "a file of that name is there",
+          NotDirectoryException.class, "not a directory",
+          DirectoryNotEmptyException.class, "the directory is not empty");
+
   private OneLine() {}
 
   /** Returns what went wrong, in the failure's words or else by its class. */
   public static String of(Throwable failure) {
     String message = failure.getMessage();
+    if (failure instanceof FileSystemException file && file.getReason() == null) {
+      // Java gives the path alone, and the reason only by the class.
+      message += ": " + REASONS.getOrDefault(file.getClass(), file.getClass().getSimpleName());
+    }
     return message == null || message.isBlank() ? failure.getClass().getSimpleName() : of(message);
   }
 

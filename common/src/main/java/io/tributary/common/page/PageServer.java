@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.DurableFiles;
@@ -269,7 +270,8 @@ public final class PageServer implements AutoCloseable {
               claim(mayChange ? ADMIN : VIEW, CODE_LIFE));
     } catch (IOException e) {
       throw failed(
-          "the admin token of " + home + " cannot be read (" + e + "): ask as its user", e);
+          "the admin token of " + home + " cannot be read (" + OneLine.of(e) + "): ask as its user",
+          e);
     }
   }
 

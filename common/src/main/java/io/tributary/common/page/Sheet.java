@@ -556,7 +556,7 @@ public record Sheet(List<Section> sections) {
                           file, DurableFiles.Access.SHARED, out -> out.write(files.get(file))))
               .toList());
     } catch (IOException e) {
-      throw failed("the report cannot be written (" + e + "): choose another place", e);
+      throw failed("the report cannot be written (" + OneLine.of(e) + "): choose another place", e);
     }
     return List.copyOf(files.keySet());
   }

@@ -2,6 +2,7 @@ package io.tributary.common.tls;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -116,7 +117,7 @@ public final class PemFiles {
               + " certificates, and a site gets its own by `client join` with a new invitation",
           e);
     } catch (IOException e) {
-      throw failed(file + " cannot be read (" + e + "): check its permissions", e);
+      throw failed(file + " cannot be read (" + OneLine.of(e) + "): check its permissions", e);
     }
   }
 }

@@ -2,6 +2,8 @@ package io.tributary.common.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.util.regex.Pattern;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -10,6 +12,12 @@ import org.junit.jupiter.api.Test;
 class OneLineTest {
   /** By the JDK's own table of properties: controls, formats, surrogates, private, unassigned. */
   private static final Pattern UNSEEN = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
+
+  @Test
+  void aFailedFileSaysWhyInWords() {
+    assertThat(OneLine.of(new AccessDeniedException("a"))).isEqualTo("a: permission denied");
+    assertThat(OneLine.of(new FileSystemException("a", null, "Is full"))).isEqualTo("a: Is full");
+  }
 
   @Test
   void noCharacterThatIsNotSeenPassesAndEveryOtherDoes() {

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.ledger;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.store.DurableFiles;
@@ -211,7 +212,9 @@ final class LedgerFile {
 
   private UserErrorException unreadable(IOException e) {
     return new UserErrorException(
-        Kind.FAILED, "ledger " + file + " cannot be read (" + e + "): it was left as it is", e);
+        Kind.FAILED,
+        "ledger " + file + " cannot be read (" + OneLine.of(e) + "): it was left as it is",
+        e);
   }
 
   private static boolean hasContent(Path path) throws IOException {

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.ledger;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.store.DurableFiles;
@@ -55,7 +56,8 @@ final class NativeSqlite {
         empty(directory);
       }
     } catch (IOException e) {
-      throw new UserErrorException(Kind.FAILED, directory + " cannot be used (" + e + ")", e);
+      throw new UserErrorException(
+          Kind.FAILED, directory + " cannot be used (" + OneLine.of(e) + ")", e);
     } catch (Exception | LinkageError e) { // initialize() declares Exception
       if (ours) {
         System.clearProperty(DIRECTORY_PROPERTY);
@@ -84,7 +86,9 @@ final class NativeSqlite {
       directory = Files.createTempDirectory("tributary-sqlite");
     } catch (IOException e) {
       throw new UserErrorException(
-          Kind.FAILED, "the directory for temporary files cannot be used (" + e + ")", e);
+          Kind.FAILED,
+          "the directory for temporary files cannot be used (" + OneLine.of(e) + ")",
+          e);
     }
     try {
       load(directory);

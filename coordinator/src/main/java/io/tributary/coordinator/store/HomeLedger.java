@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.store.ScratchDirectory;
@@ -47,7 +48,9 @@ public final class HomeLedger {
       return ask(copy, question);
     } catch (IOException e) {
       throw new UserErrorException(
-          Kind.FAILED, "ledger " + file + " cannot be copied to be read (" + e + ")", e);
+          Kind.FAILED,
+          "ledger " + file + " cannot be copied to be read (" + OneLine.of(e) + ")",
+          e);
     } catch (UserErrorException e) { // people know the home, not its copy
       throw new UserErrorException(
           e.kind(), e.getMessage().replace(directory.toString(), home.toString()), e);

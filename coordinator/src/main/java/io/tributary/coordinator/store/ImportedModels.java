@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
@@ -162,7 +163,9 @@ public final class ImportedModels {
       return entries.filter(Files::isDirectory).sorted().limit(MAX_MODELS).toList();
     } catch (IOException e) {
       throw new UserErrorException(
-          Kind.FAILED, parent + " cannot be listed (" + e + "): check its permissions", e);
+          Kind.FAILED,
+          parent + " cannot be listed (" + OneLine.of(e) + "): check its permissions",
+          e);
     }
   }
 

@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.ModelAggregator;
 import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.algorithm.UpdateSource;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.masks.MaskedSum;
@@ -142,7 +143,9 @@ public final class LogReplay {
       }
     } catch (IOException e) {
       throw new UserErrorException(
-          Kind.FAILED, "job " + job.name() + " cannot be replayed in " + scratch + ": " + e, e);
+          Kind.FAILED,
+          "job " + job.name() + " cannot be replayed in " + scratch + ": " + OneLine.of(e),
+          e);
     }
   }
 

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.UpdateSource;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.receipts.Pseudonyms;
@@ -432,7 +433,7 @@ public final class SpoolUploadStore implements UploadStore {
           ? Optional.empty()
           : damage(row, file, "has digest " + actual + " but its receipt says " + expected);
     } catch (IOException e) {
-      return damage(row, file, "cannot be read (" + e + ")");
+      return damage(row, file, "cannot be read (" + OneLine.of(e) + ")");
     }
   }
 
