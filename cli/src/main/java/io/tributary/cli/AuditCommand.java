@@ -75,19 +75,31 @@ final class AuditCommand extends Noun {
         description = "Show only lines that contain all these words.")
     private List<String> words = List.of();
 
+    private long broken;
+
     @Override
     public Integer call() {
       LiveLine.finish();
+      Audit.Chain chain = new Audit.Chain(null);
       read(
           page -> {
             for (String line : page.lines()) {
-              String shown = Lines.shown(line);
+              boolean holds = !page.whole() || chain.holds(line);
+              broken += holds ? 0 : 1;
+              String shown = (holds ? "" : "BROKEN ") + Lines.shown(line);
               if (words.stream().allMatch(word -> line.contains(word) || shown.contains(word))) {
                 out().println(OneLine.of(output.json() ? line : shown, Integer.MAX_VALUE));
               }
             }
           });
       out().flush();
+      if (broken > 0) {
+        err()
+            .printf(
+                "warning: the chain breaks at %d of the audit's lines, so do not trust them. Run 'audit verify'; give it --after if old files were moved away.%n",
+                broken);
+        err().flush();
+      }
       return 0;
     }
   }

@@ -20,6 +20,7 @@ import io.tributary.common.wire.WireClient;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Duration;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -128,14 +130,41 @@ class GovernanceTest extends ExampleFederation {
       assertThat(audit(end, "answered patients"))
           .extracting(line -> line.path("verdict").asText())
           .containsExactly("waits", "refuses", "agrees");
-      assertThat(run(0, "audit show --config ~" + end + ".yaml")).doesNotContain("invented-");
+      assertThat(run(0, "audit show --config ~" + end + ".yaml"))
+          .doesNotContain("invented-", "BROKEN", "warning");
       run(0, "audit verify --config ~" + end + ".yaml");
     }
+    Path copy = Files.createDirectories(directory.resolve("copy/audit")).resolve("000001.jsonl");
+    Files.writeString(
+        copy, run(0, "audit show --output json --config ~north.yaml").replace("refuses", "agrees"));
+    assertThat(run(0, "audit show --home ~copy --with answered patients"))
+        .contains("warning: the chain breaks at 1 of")
+        .containsOnlyOnce("BROKEN");
     assertThat(Files.readAllLines(directory.resolve("north.events")))
         .containsExactly("waits patients", "waits other", "completed other", "completed patients");
     assertThat(Files.readString(directory.resolve("events")))
         .contains("has not decided", "refuses: $(id)", "Job patients: completed");
     return took;
+  }
+
+  @Test
+  void aSiteGetsALostReceiptAgainEvenAfterItsJobAndARestartOfTheCoordinator() throws Exception {
+    start("north", "south");
+    train();
+    closeAll();
+    Path receipt;
+    try (Stream<Path> files =
+        Files.walk(SiteConfig.read(directory.resolve("north.yaml")).homePath())) {
+      receipt = files.filter(file -> file.endsWith("1.receipt")).findAny().orElseThrow();
+    }
+    byte[] signed = Files.readAllBytes(receipt);
+    Files.delete(receipt);
+
+    serve();
+    start("north");
+
+    await("client receipts verify --config ~north.yaml", "2 receipts: 2 counted once");
+    assertThat(receipt).hasBinaryContent(signed);
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.common.wire.v1.TaskOutcome;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -553,7 +554,10 @@ public final class ClientCore {
           tasks.reconsider();
         }
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());
-        case TASK_OUTCOME -> tasks.outcome(message.getTaskOutcome());
+        case TASK_OUTCOME -> {
+          TaskOutcome outcome = message.getTaskOutcome();
+          tasks.outcome(outcome, log.isPresent() && log.get().cameAsAsked(outcome));
+        }
         case CHECK_REQUEST -> tasks.check(message.getCheckRequest());
         case OPEN_REQUEST ->
             tasks.masks.ifPresent(masks -> send(masks.asked(message.getOpenRequest())));
@@ -603,7 +607,7 @@ public final class ClientCore {
           });
     }
 
-    /** Whether log entries that were asked for are still to come. */
+    /** Whether log entries or receipts that were asked for are still to come. */
     private boolean isOwedEntries() {
       return log.isPresent() && log.get().isOwed();
     }

@@ -102,7 +102,7 @@ final class ClientTasks {
   private ClientTask late; // work that goes on without an open task; else null
   private final Deque<Asked> asked = new ArrayDeque<>(); // the newest first
   private UpdateTerms lastTerms;
-  private boolean missesReceipt; // of an update that the outbox has lost
+  private boolean missesReceipt; // of an update that the outbox has lost: one may come unasked
 
   /** A task that has ended, for the site's page. */
   record Asked(Instant at, TaskId task, String outcome) {}
@@ -740,14 +740,18 @@ final class ClientTasks {
 
   // ---- its end ----
 
-  /** The coordinator says what became of a task. */
-  void outcome(TaskOutcome outcome) {
+  /**
+   * The coordinator says what became of a task.
+   *
+   * @param askedFor whether {@link LogFollower} has asked for this receipt
+   */
+  void outcome(TaskOutcome outcome, boolean askedFor) {
     TaskId id = TaskId.fromProto(outcome.getKey());
     if (waitingOffer != null && TaskId.fromProto(waitingOffer.getKey()).equals(id)) {
       waitingOffer = null; // taken back before it was looked at
     }
     if (current == null || !current.id.equals(id)) {
-      if (missesReceipt && outcome.hasReceipt()) {
+      if ((askedFor || missesReceipt) && outcome.hasReceipt()) {
         keepMissedReceipt(id, outcome.getReceipt());
       } else {
         LOG.info("task={} outcome {} ignored: it is not at hand", id, outcome.getCode());
@@ -773,14 +777,14 @@ final class ClientTasks {
     }
   }
 
-  /** The update is gone, so only signature, site and task can be checked. One such is kept. */
+  /** The update is gone, so only signature, site and task can be checked. */
   private void keepMissedReceipt(TaskId id, SignedStatement statement) {
     try {
       Receipt receipt = ports.verifier().receipt(statement);
       if (!receipt.site().equals(setup.site()) || !receipt.task().equals(id)) {
         throw new StatementException("it is of another site or task");
       }
-      missesReceipt = storage.keepReceipt(statement, id) == ReceiptStore.Kept.KNOWN;
+      missesReceipt &= storage.keepReceipt(statement, id) == ReceiptStore.Kept.KNOWN;
       LOG.info("task={} its receipt is kept, though its update has left the outbox", id);
     } catch (StatementException | IOException e) {
       LOG.error("task={} its receipt is not kept: {}", id, OneLine.of(e));

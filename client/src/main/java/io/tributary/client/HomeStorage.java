@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
@@ -73,7 +74,7 @@ final class HomeStorage implements ClientStorage {
     } catch (IOException e) {
       throw failed(
           "the outbox %s cannot be read (%s): check the disk and its permissions"
-              .formatted(home.outbox(), e),
+              .formatted(home.outbox(), OneLine.of(e)),
           e);
     }
     return all.stream().filter(this::lacksReceipt).findFirst();
@@ -207,8 +208,8 @@ final class HomeStorage implements ClientStorage {
     try {
       String pseudonym = receipts.pseudonym(run).orElse(null);
       if (pseudonym != null && log.next(run) > 0) {
-        LogFile.read(
-            SiteLog.fileOf(home.log(), run),
+        log.read(
+            run,
             entry ->
                 rounds[0] +=
                     StatementBodies.entry(entry.getBody()).folded().stream()

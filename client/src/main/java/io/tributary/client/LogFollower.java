@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import io.tributary.common.config.OneLine;
+import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.ProtocolException;
@@ -8,15 +10,21 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.common.wire.v1.TaskOutcome;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Keeps {@link SiteLog} complete over one connection: takes the entries that the coordinator sends,
- * and asks for those that are lacking.
+ * and asks for those that are lacking. It also asks for the receipt of each update that the log
+ * names as this site's, if the site has none: a damaged outbox forgets what it has sent.
  *
  * <pre>
  *   LogEntries(n) ──► follows ──► kept ──► (more were announced) ──► LogRequest(next)
@@ -46,6 +54,9 @@ final class LogFollower {
     private int announced = -1;
     private int asked = -1;
     private boolean answered = true;
+    private String pseudonym; // null until a receipt tells it
+    private int compared; // so many entries were held against the receipts
+    private final Set<Integer> owedReceipts = new HashSet<>(); // by round
   }
 
   LogFollower(SiteLog log, ReceiptStore receipts) {
@@ -63,7 +74,7 @@ final class LogFollower {
           Progress progress = new Progress();
           progress.announced = newest.getValue();
           runs.put(run, progress);
-          askForMore(run, progress, connection);
+          askForMore(run, progress, List.of(), connection);
         }
       }
     } catch (IOException e) {
@@ -74,7 +85,16 @@ final class LogFollower {
 
   /** Whether an answer is still to come. */
   boolean isOwed() {
-    return runs.values().stream().anyMatch(progress -> !progress.answered);
+    return runs.values().stream()
+        .anyMatch(progress -> !progress.answered || !progress.owedReceipts.isEmpty());
+  }
+
+  /** Whether an outcome is the first answer to a question for its receipt. */
+  boolean cameAsAsked(TaskOutcome outcome) {
+    Progress progress = runs.get(outcome.getKey().getRunId());
+    return progress != null
+        && outcome.hasReceipt()
+        && progress.owedReceipts.remove(outcome.getKey().getRound());
   }
 
   /**
@@ -106,7 +126,7 @@ final class LogFollower {
           return;
         }
       }
-      askForMore(run, progress, connection);
+      askForMore(run, progress, message.getEntriesList(), connection);
     } catch (IOException e) {
       // Training goes on: the entries are asked for again on the next connection.
       LOG.error(
@@ -116,14 +136,62 @@ final class LogFollower {
     }
   }
 
-  private void askForMore(String run, Progress progress, WireConnection connection)
+  private void askForMore(
+      String run, Progress progress, List<SignedStatement> came, WireConnection connection)
       throws IOException {
     int next = log.next(run);
-    if (next <= progress.announced && next > progress.asked) {
+    List<Integer> rounds = withoutReceipt(run, progress, came, next);
+    boolean lacksEntries = next <= progress.announced && next > progress.asked;
+    if (lacksEntries) {
       progress.asked = next;
       progress.answered = false;
       LOG.info("run={} asks for log entries from {} on", run, next);
-      connection.send(ClientMessages.logRequest(run, next));
+    }
+    if (!rounds.isEmpty()) {
+      LOG.info("run={} asks for its receipts of rounds {}", run, rounds);
+    }
+    if (lacksEntries || !rounds.isEmpty()) {
+      connection.send(ClientMessages.logRequest(run, next, rounds));
+    }
+  }
+
+  /**
+   * The rounds whose receipts are owed from now on. The file is read once on a connection; after
+   * that the entries are compared as they come.
+   */
+  private List<Integer> withoutReceipt(
+      String run, Progress progress, List<SignedStatement> came, int next) throws IOException {
+    List<Integer> rounds = new ArrayList<>();
+    try {
+      if (progress.pseudonym != null) {
+        for (SignedStatement entry : came) {
+          compare(entry, progress, next, rounds);
+        }
+      } else if (next > 0) {
+        progress.pseudonym = receipts.pseudonym(run).orElse(null);
+        if (progress.pseudonym != null) {
+          log.read(run, entry -> compare(entry, progress, next, rounds));
+        }
+      }
+    } catch (StatementException e) {
+      LOG.warn("run={} cannot look for missing receipts: {}", run, e.getMessage());
+    }
+    return rounds;
+  }
+
+  private void compare(SignedStatement statement, Progress progress, int next, List<Integer> rounds)
+      throws StatementException {
+    LogEntry entry = StatementBodies.entry(statement.getBody());
+    int round = entry.sequence();
+    if (round < progress.compared || round >= next) {
+      return; // it came twice, or is not kept yet
+    }
+    progress.compared = round + 1;
+    if (progress.owedReceipts.size() < ClientMessages.MAX_RECEIPT_ROUNDS
+        && entry.folded().stream().anyMatch(update -> update.pseudonym().equals(progress.pseudonym))
+        && !receipts.has(entry.runId(), round)) {
+      progress.owedReceipts.add(round);
+      rounds.add(round);
     }
   }
 

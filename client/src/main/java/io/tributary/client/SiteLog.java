@@ -166,12 +166,17 @@ final class SiteLog {
     }
   }
 
+  /** Hands over the entries of a run that has some, in order. */
+  void read(String run, LogFile.Entries entries) throws IOException, StatementException {
+    LogFile.read(fileOf(directory, run), entries);
+  }
+
   private SignedStatement statementAt(String run, int sequence) throws IOException {
     SignedStatement[] found = new SignedStatement[1];
     int[] at = new int[1];
     try {
-      LogFile.read(
-          fileOf(directory, run),
+      read(
+          run,
           entry -> {
             if (at[0]++ == sequence) {
               found[0] = entry;

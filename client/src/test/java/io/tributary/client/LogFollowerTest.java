@@ -12,9 +12,13 @@ import io.tributary.common.wire.v1.Envelope.MessageCase;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A site's log over a connection: complete, asked for no more than needed, and never forked. */
 final class LogFollowerTest {
@@ -63,6 +67,53 @@ final class LogFollowerTest {
 
     var kept = new SiteLog(world.home().resolve("log"), world.verifier());
     assertThat(kept.next(TestJobs.RUN)).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void fetchesTheReceiptOfAnUpdateThatItsOutboxHasLost(int lost) throws Exception {
+    world.start();
+    world.coordinator.publish(Statements.first());
+    for (int round = 1; round <= 2; round++) {
+      int commits = round;
+      world.coordinator.losesOutcome = round == lost;
+      world.coordinator.offer(FakeCoordinator.train(round, 2), job, model);
+      world.run(() -> world.coordinator.times(MessageCase.UPLOAD_COMMIT) == commits);
+      if (round == lost) {
+        Files.delete(world.home().resolve("outbox/entry"));
+        world.start();
+      }
+      world.settle();
+      assertThat(Files.exists(receipt(round))).isEqualTo(round != lost);
+      publishRound(round, Statements.PSEUDONYM);
+      world.settle();
+    }
+    publishRound(3, "f".repeat(32)); // of another site
+    world.settle();
+
+    assertThat(Files.readAllBytes(receipt(lost)))
+        .isEqualTo(
+            world.coordinator.uploads.get(FakeCoordinator.train(lost, 2)).receipt.toByteArray());
+    assertThat(askedReceipts()).containsExactly(lost);
+    assertThat(world.trainer.trained()).hasSize(2);
+  }
+
+  @Test
+  void asksForFewReceiptsOnceOnAConnectionAndAgainOnTheNext() throws Exception {
+    world.coordinator.givesReceiptsAgain = false;
+    world.coordinator.offer(id, job, model);
+    world.start();
+    world.run(() -> Files.exists(receipt(1)));
+    publish(70);
+    world.coordinator.sendEntries(TestJobs.RUN, 2, 4);
+    world.settle();
+    List<Integer> first = IntStream.range(2, 66).boxed().toList();
+    assertThat(askedReceipts()).isEqualTo(first);
+
+    world.coordinator.received.clear();
+    world.start();
+    world.settle();
+    assertThat(askedReceipts()).isEqualTo(first);
   }
 
   @Test
@@ -163,14 +214,26 @@ final class LogFollowerTest {
   }
 
   private void publish(int entries) {
-    Digest update = Manifest.of(ByteBuffer.wrap(model), 1024).digest();
     world.coordinator.publish(Statements.first());
     for (int round = 1; round < entries; round++) {
-      world.coordinator.publish(
-          Statements.round(
-              round,
-              world.coordinator.headHash(),
-              new LogEntry.Folded(Statements.PSEUDONYM, update, 1)));
+      publishRound(round, Statements.PSEUDONYM);
     }
+  }
+
+  private void publishRound(int round, String pseudonym) {
+    Digest update = Manifest.of(ByteBuffer.wrap(model), 1024).digest();
+    world.coordinator.publish(
+        Statements.round(
+            round, world.coordinator.headHash(), new LogEntry.Folded(pseudonym, update, 1)));
+  }
+
+  private Path receipt(int round) {
+    return world.home().resolve("receipts/" + TestJobs.RUN + "/" + round + ".receipt");
+  }
+
+  private List<Integer> askedReceipts() {
+    return world.coordinator.received.stream()
+        .flatMap(message -> message.getLogRequest().getReceiptRoundsList().stream())
+        .toList();
   }
 }

@@ -72,6 +72,9 @@ final class ScriptedCoordinator {
   /** Whether a site that connects is told of the newest entry: not of a run that is over. */
   boolean announcesLog = true;
 
+  /** Whether it answers a question for receipts: an older build does not. */
+  boolean givesReceiptsAgain = true;
+
   /** Whether the outcome of a commit gets lost with the connection. */
   boolean losesOutcome;
 
@@ -301,6 +304,12 @@ final class ScriptedCoordinator {
   }
 
   private void logRequested(LogRequest request) {
+    uploads.forEach(
+        (id, upload) -> {
+          if (givesReceiptsAgain && request.getReceiptRoundsList().contains(id.round())) {
+            accept(id, upload);
+          }
+        });
     int from = request.getFromSequence();
     if (from >= log.size()) {
       return; // as a coordinator does that has nothing to tell

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
@@ -167,6 +168,20 @@ final class ClosedJobs {
     }
     return answers.entries(
         request.getRunId(), Math.max(0, request.getFromSequence()), LedgerAnswers.MAX_ENTRIES);
+  }
+
+  /** The receipts that a site asks for again. Their rounds are closed, even if the job runs. */
+  List<Envelope> receipts(SiteName site, LogRequest request) {
+    if (request.getReceiptRoundsCount() > ClientMessages.MAX_RECEIPT_ROUNDS) {
+      throw new ProtocolException(
+          "log request has %d receipt_rounds: ask for at most %d"
+              .formatted(request.getReceiptRoundsCount(), ClientMessages.MAX_RECEIPT_ROUNDS));
+    }
+    return request.getReceiptRoundsList().stream()
+        .distinct()
+        .flatMap(round -> answers.ofFolded(site, request.getRunId(), round).stream())
+        .map(outcome -> Envelope.newBuilder().setTaskOutcome(outcome).build())
+        .toList();
   }
 
   /** Whether a job is to be worked on by this process or the next: nothing of it is late yet. */

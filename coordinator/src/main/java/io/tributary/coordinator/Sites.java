@@ -428,6 +428,7 @@ final class Sites {
 
   private void entries(SiteName site, Envelope message) {
     LogRequest request = message.getLogRequest();
+    closed.receipts(site, request).forEach(receipt -> connected.send(site, receipt));
     Optional<ServedJobs.Job> job = jobs.find(request.getRunId());
     if (job.isPresent()) {
       job.get().runner().received(site, message);

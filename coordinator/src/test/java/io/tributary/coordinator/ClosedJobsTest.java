@@ -10,6 +10,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
@@ -26,9 +27,11 @@ import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.store.EjectedSites;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -170,6 +173,28 @@ class ClosedJobsTest {
     assertThat(closed.entries(request.toBuilder().setRunId("other.0").build())).isEmpty();
     assertThatThrownBy(() -> closed.entries(request.toBuilder().setRunId("../etc").build()))
         .isInstanceOf(ProtocolException.class);
+  }
+
+  @Test
+  void aSiteGetsItsOwnReceiptAgainOnceItsUpdateIsFolded() {
+    LogRequest request = ClientMessages.logRequest(RUN, 2, List.of(-1, 0, 1, 1, 2)).getLogRequest();
+    assertThat(closed.receipts(NORTH, request)).as("the round is open").isEmpty();
+    ledger.closeAttempt(RUN, 1, 1, "", Set.of(NORTH), List.of());
+    ledger.publish(RUN, 1, new ModelRow(1, DIGEST, Optional.empty()), ENTRY);
+
+    assertThat(closed.receipts(NORTH, request))
+        .singleElement()
+        .satisfies(
+            told -> {
+              assertThat(told.getTaskOutcome().getKey()).isEqualTo(task(1, 1).toProto());
+              assertThat(told.getTaskOutcome().getReceipt()).isEqualTo(RECEIPT);
+            });
+    assertThat(closed.receipts(SOUTH, request)).isEmpty();
+    assertThat(closed.receipts(NORTH, request.toBuilder().setRunId("../etc").build())).isEmpty();
+    LogRequest many = ClientMessages.logRequest(RUN, 2, Collections.nCopies(65, 1)).getLogRequest();
+    assertThatThrownBy(() -> closed.receipts(NORTH, many))
+        .isInstanceOf(ProtocolException.class)
+        .hasMessageContaining("65 receipt_rounds: ask for at most 64");
   }
 
   @Test

@@ -32,6 +32,9 @@ import java.util.Optional;
  * but for the bytes of an update. Simulated clients, benchmarks and tests speak with the same.
  */
 public final class ClientMessages {
+  /** Most receipts that one log request asks for. */
+  public static final int MAX_RECEIPT_ROUNDS = 64;
+
   private ClientMessages() {}
 
   /** Takes a task on, and says which chunks of its model are to be sent. */
@@ -173,8 +176,17 @@ public final class ClientMessages {
 
   /** Asks for a job's log from an entry on. */
   public static Envelope logRequest(String run, int fromSequence) {
+    return logRequest(run, fromSequence, List.of());
+  }
+
+  /** The same, and for the site's receipts of at most {@link #MAX_RECEIPT_ROUNDS} rounds. */
+  public static Envelope logRequest(String run, int fromSequence, List<Integer> receiptRounds) {
     return Envelope.newBuilder()
-        .setLogRequest(LogRequest.newBuilder().setRunId(run).setFromSequence(fromSequence))
+        .setLogRequest(
+            LogRequest.newBuilder()
+                .setRunId(run)
+                .setFromSequence(fromSequence)
+                .addAllReceiptRounds(receiptRounds))
         .build();
   }
 

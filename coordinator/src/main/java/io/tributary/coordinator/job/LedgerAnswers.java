@@ -16,6 +16,7 @@ import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.UpdateReceipt;
 import java.util.List;
 import java.util.Optional;
@@ -87,6 +88,18 @@ public final class LedgerAnswers {
                   case DISCARDED ->
                       ended(task, OutcomeCode.OUTCOME_CODE_WITHDRAWN, upload.reason());
                 });
+  }
+
+  /** The outcome with the receipt of a site's update, if that round has folded one. */
+  public Optional<TaskOutcome> ofFolded(SiteName site, String runId, int round) {
+    return ledger
+        .upload(runId, round, site)
+        .filter(upload -> upload.state() == UploadRow.State.FOLDED)
+        .map(
+            upload ->
+                accepted(
+                    new TaskId(runId, round, upload.attempt(), TaskId.Kind.TRAIN),
+                    AttemptRows.receipt(upload)));
   }
 
   /** The answer to a durable update: the same bytes every time. */
