@@ -96,7 +96,8 @@ final class AuditCommand extends Noun {
       if (broken > 0) {
         err()
             .printf(
-                "warning: the chain breaks at %d of the audit's lines, so do not trust them. Run 'audit verify'; give it --after if old files were moved away.%n",
+                "warning: the chain breaks at %d of the audit's lines. Such a line, or the one before"
+                    + " it, was changed. Run 'audit verify'; give it --after if old files were moved away.%n",
                 broken);
         err().flush();
       }

@@ -81,7 +81,9 @@ final class ReceiptsCommand extends Noun {
               + " (above); that says nothing against the coordinator. A log: start the client"
               + " again, which fetches the lost entries of the 8 runs with the newest receipts; for"
               + " an older run put the file of the coordinator's `tributary log export` in its"
-              + " place. A receipt: put it back from a backup. Then verify again");
+              + " place. A receipt: put it back from a backup; or move it away and start the client"
+              + " again, which asks for it if that run is as new and has a sound receipt. Then"
+              + " verify again");
     }
     return 0;
   }

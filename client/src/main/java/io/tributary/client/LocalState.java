@@ -102,8 +102,10 @@ final class LocalState {
   synchronized void keep(int round, Vectors after, float[] whole) throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     int counted = newest(NEXT, round, hasReceipt);
+    int unsure = newest(NEXT, round, any -> true); // its receipt may still be fetched
     List<String> needed =
-        List.of(counted + NEXT, newest(LATE, round, other -> other > counted) + LATE);
+        List.of(
+            counted + NEXT, unsure + NEXT, newest(LATE, round, other -> other > counted) + LATE);
     for (String name : names()) {
       Matcher known = NAME.matcher(name);
       if (!needed.contains(name)

@@ -158,15 +158,24 @@ final class ReceiptStore {
     }
   }
 
-  /** This site's name in a run's log, as any of its receipts says. */
+  /** This site's name in a run's log, as any of its sound receipts says. */
   Optional<String> pseudonym(String run) throws IOException, StatementException {
     List<Path> files =
         Files.exists(directory.resolve(run))
             ? SiteHome.newestFirst(directory.resolve(run), "*" + SUFFIX)
             : List.of();
-    return files.isEmpty()
-        ? Optional.empty()
-        : Optional.of(verifier.receipt(statement(files.get(0))).pseudonym());
+    StatementException damage = null;
+    for (Path file : files) {
+      try {
+        return Optional.of(verifier.receipt(statement(file)).pseudonym());
+      } catch (StatementException e) {
+        damage = e;
+      }
+    }
+    if (damage != null) {
+      throw damage;
+    }
+    return Optional.empty();
   }
 
   /** The receipts of some rounds of a run, the newest first; they were verified when they came. */

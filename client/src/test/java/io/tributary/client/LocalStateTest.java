@@ -135,6 +135,23 @@ final class LocalStateTest {
   }
 
   @Test
+  void aReceiptThatComesBackAfterTheNextTrainingFindsItsState() throws Exception {
+    world.start();
+    assertThat(sent(1, 1)).isEqualTo("0: 1.0");
+    assertThat(sent(2, 1)).isEqualTo("1: 1.5");
+    Path receipt = world.home().resolve("receipts/" + TestJobs.RUN + "/2.receipt");
+    Path away = Files.move(receipt, directory.resolve("away"));
+    world.coordinator.answersOffers = false;
+    TaskId id = offer(3, 1);
+    world.run(() -> world.coordinator.times(MessageCase.UPLOAD_OFFER) == 3);
+    world.coordinator.outcome(id, OutcomeCode.OUTCOME_CODE_WITHDRAWN);
+    world.coordinator.answersOffers = true;
+    Files.move(away, receipt);
+
+    assertThat(sent(3, 2)).isEqualTo("0: 2.0");
+  }
+
+  @Test
   void aFlippedBitInTheStateIsNeverTrainedOn() throws Exception {
     world.start();
     assertThat(sent(1, 1)).isEqualTo("0: 1.0");

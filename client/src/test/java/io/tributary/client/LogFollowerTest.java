@@ -12,6 +12,7 @@ import io.tributary.common.wire.v1.Envelope.MessageCase;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -111,6 +112,8 @@ final class LogFollowerTest {
     assertThat(askedReceipts()).isEqualTo(first);
 
     world.coordinator.received.clear();
+    Files.writeString(receipt(99), "damaged"); // the newest one need not tell the pseudonym
+    Files.setLastModifiedTime(receipt(1), FileTime.fromMillis(0));
     world.start();
     world.settle();
     assertThat(askedReceipts()).isEqualTo(first);
