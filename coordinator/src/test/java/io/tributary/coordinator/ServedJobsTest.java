@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Jobs over restarts, in a queue, paused and side by side: the whole coordinator in this process
@@ -247,19 +249,22 @@ class ServedJobsTest {
     assertThat(now(second.jobs().ended("torn")).outcome()).isEqualTo("completed");
   }
 
-  @Test
-  void anUpdateThatIsDamagedWhileItWaitsIsNeverFolded() throws Exception {
-    assertNothingIsFoldedAfterAFlippedBitIn("a.part", "--discard-damaged-updates");
+  @ParameterizedTest
+  @EnumSource(names = {"UPLOAD_COMMITTED", "UPDATES_FOLDED"})
+  void anUpdateThatIsDamagedUntilTheFoldEndsIsNeverPublished(CrashMoment when) throws Exception {
+    assertNothingIsPublishedAfterAFlippedBit(when, "a.part", "--discard-damaged-updates");
   }
 
-  @Test
-  void aModelThatIsDamagedDuringItsRoundIsNeverBuiltOn() throws Exception {
-    assertNothingIsFoldedAfterAFlippedBitIn(".f32", "its model of round 0 is missing or damaged");
+  @ParameterizedTest
+  @EnumSource(names = {"UPLOAD_COMMITTED", "UPDATES_FOLDED"})
+  void aModelThatIsDamagedDuringItsRoundIsNeverBuiltOn(CrashMoment when) throws Exception {
+    assertNothingIsPublishedAfterAFlippedBit(
+        when, ".f32", "its model of round 0 is missing or damaged");
   }
 
-  /** The bit flips under a running coordinator, just before the round's last update counts. */
-  private void assertNothingIsFoldedAfterAFlippedBitIn(String ending, String said)
-      throws Exception {
+  /** The bit flips under a running coordinator: with the last update, or in the fold. */
+  private void assertNothingIsPublishedAfterAFlippedBit(
+      CrashMoment when, String ending, String said) throws Exception {
     int port = stopWithOneUpdate();
     Path file;
     try (Stream<Path> files = Files.walk(directory.resolve("home/runs/torn"))) {
@@ -271,7 +276,7 @@ class ServedJobsTest {
     CrashPoint flip =
         moment -> {
           try {
-            if (moment == CrashMoment.UPLOAD_COMMITTED) {
+            if (moment == when) {
               Files.write(file, damaged);
             }
           } catch (IOException e) {

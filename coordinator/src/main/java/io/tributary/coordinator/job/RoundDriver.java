@@ -396,22 +396,16 @@ final class RoundDriver extends Phase {
 
   private void fold(RoundEffect.Fold fold) {
     context.activity().stopAll(context.now());
-    Runnable folding =
-        () ->
-            pending.whenDone(
-                context.models().fold(model, inputs(fold.contributions())),
-                nothing -> handle(new RoundEvent.Folded(context.now(), fold.attempt())),
-                failure -> aggregationFailed(fold.attempt(), "folding failed: ", failure));
-    if (plan.masks().isPresent()) {
-      folding.run(); // verified when the opening ended
-    } else {
-      whenVerified(folding);
-    }
+    pending.whenDone(
+        context.models().fold(model, inputs(fold.contributions())),
+        nothing -> whenVerified(() -> handle(new RoundEvent.Folded(context.now(), fold.attempt()))),
+        failure ->
+            whenVerified(() -> aggregationFailed(fold.attempt(), "folding failed: ", failure)));
   }
 
   /**
-   * Hashes the round's updates again. The first may have waited an hour for the last, and a bit
-   * that has flipped on this disk meanwhile would go into the model, or pass for a site's lie.
+   * Hashes the round's updates again, after they were read: a check before would miss a bit that
+   * flips in between. That bit would go into the model, or pass for a site's lie.
    */
   private void whenVerified(Runnable next) {
     pending.whenDone(

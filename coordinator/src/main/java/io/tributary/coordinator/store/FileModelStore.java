@@ -236,21 +236,26 @@ public final class FileModelStore implements ModelStore {
   public CompletableFuture<Void> fold(ModelReference base, List<FoldInput> updates) {
     return lane.perform(
         () -> {
-          examined = Optional.empty(); // the head has been on the disk for a whole round
-          ledger.head(job.runId()).ifPresent(this::requireSound);
-          if (remote != null) {
-            RemoteSum.Sum sum = remote.of(base, updates);
-            fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step(base));
-            counts = sum.counts();
-          } else if (spec.masksUpdates()) {
-            MaskedSum sum =
-                JobMasks.sum(ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
-            fold.apply(base.weights(), sum, models.unsealedFile(NEXT), step(base));
-            counts = sum.counts();
-          } else {
-            counts = fold.fold(base.weights(), updates, models.unsealedFile(NEXT), step(base));
+          try {
+            if (remote != null) {
+              RemoteSum.Sum sum = remote.of(base, updates);
+              fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step(base));
+              counts = sum.counts();
+            } else if (spec.masksUpdates()) {
+              MaskedSum sum =
+                  JobMasks.sum(
+                      ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
+              fold.apply(base.weights(), sum, models.unsealedFile(NEXT), step(base));
+              counts = sum.counts();
+            } else {
+              counts = fold.fold(base.weights(), updates, models.unsealedFile(NEXT), step(base));
+            }
+            crash.reached(CrashMoment.UPDATES_FOLDED);
+          } finally {
+            // After the head was read, so that no damage is too late to be seen.
+            examined = Optional.empty();
+            ledger.head(job.runId()).ifPresent(this::requireSound);
           }
-          crash.reached(CrashMoment.UPDATES_FOLDED);
         });
   }
 
