@@ -29,6 +29,7 @@ import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
@@ -304,7 +305,8 @@ class SiegeIT {
       }
       if (insider == null) {
         int who = returns++ / 8 % insiders.size();
-        insider = new Peer(insiders.get(who)).hello("insider-" + who);
+        // It never consents. A site that is selected and then leaves costs an attempt, by design.
+        insider = new Peer(insiders.get(who)).hello("insider-" + who, Caller.CONSENT);
         assertThat(insider.next().hasWelcome()).isTrue();
       }
       byte[] frame = fuzzer.next();
@@ -431,11 +433,10 @@ class SiegeIT {
       }
     }
 
-    Peer hello(String name) {
+    Peer hello(String name, String... capabilities) {
+      Hello.Builder hello = Hello.newBuilder().setSiteName(name).addProtocolVersions(1);
       return send(
-          Envelope.newBuilder()
-              .setHello(Hello.newBuilder().setSiteName(name).addProtocolVersions(1))
-              .build());
+          Envelope.newBuilder().setHello(hello.addAllCapabilities(List.of(capabilities))).build());
     }
 
     Peer beating() {
