@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -180,22 +181,27 @@ class ClientSchedulerPropertyTest {
     }
     settle();
     List<Greedy> order = new ArrayList<>(runs.values());
+    // Chance sets the order, but every wait has a bound. So only the scheduler can starve a run.
     for (int step = 0; step < 120 * runCount * siteCount; step++) {
-      Greedy run = order.get(random.nextInt(runCount));
-      // Tasks end sooner or later; a run dozes now and then, and not for ever.
-      run.dozing = random.nextInt(4) == 0;
+      if (step % runCount == 0) {
+        Collections.shuffle(order, random);
+      }
+      Greedy run = order.get(step % runCount);
       sites.stream()
           .filter(run.working::containsKey)
           .findFirst()
           .ifPresent(site -> finish(run, site));
       settle();
-      boolean begins = run.working.isEmpty() && !run.dozing && run.sees.size() >= run.needs;
+      boolean canBegin = run.working.isEmpty() && run.sees.size() >= run.needs;
+      if (canBegin) {
+        run.dozing = !run.dozing && random.nextInt(4) == 0; // never twice in a row
+      }
       begin(run);
-      if (begins) {
+      if (canBegin && !run.dozing) {
         assertThat(run.working).as("what a run sees it may use").hasSize(run.needs);
       }
       settle();
-      if (leases.isIdleTurn() && random.nextInt(4) == 0) {
+      if (canBegin && leases.isIdleTurn() && random.nextBoolean()) { // it has let its turn go by
         leases.passTurn();
         settle();
       }
