@@ -23,6 +23,10 @@ import org.junit.jupiter.api.Assumptions;
 /** Chromium, by the WebDriver protocol of the chromedriver on the PATH. */
 final class Browser implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Only turns a hang into a failure: a wait may span thirty rounds on a busy machine. */
+  private static final int WAIT_MILLIS = 300_000;
+
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Process driver;
@@ -76,7 +80,7 @@ final class Browser implements AutoCloseable {
                                 "goog:chromeOptions",
                                 Map.of("binary", chromium, "args", flags),
                                 "timeouts",
-                                Map.of("implicit", 30_000, "script", 90_000),
+                                Map.of("implicit", 30_000, "script", WAIT_MILLIS + 30_000),
                                 "goog:loggingPrefs",
                                 Map.of("browser", "ALL", "performance", "ALL")))))
                 .path("sessionId")
@@ -113,11 +117,12 @@ final class Browser implements AutoCloseable {
                       const changes = new MutationObserver(look);
                       const end = () => { changes.disconnect(); done(document.body.innerText); };
                       changes.observe(document.body, {subtree: true, childList: true, attributes: true});
-                      setTimeout(end, 60000);
+                      setTimeout(end, arguments[1]);
                       look();
                     })
                     """,
-                    pattern)
+                    pattern,
+                    WAIT_MILLIS)
                 .asText())
         .containsPattern(pattern);
   }
