@@ -183,6 +183,9 @@ public final class TlsContexts {
     try {
       return builder
           .sslProvider(provider.netty())
+          // Netty passes the key through a store in memory, under an empty password. The default
+          // kind would stretch that password 10,000 times on the way in, and again on the way out.
+          .keyStoreType("JKS")
           .protocols(TLS_1_3)
           .applicationProtocolConfig(
               new ApplicationProtocolConfig(
