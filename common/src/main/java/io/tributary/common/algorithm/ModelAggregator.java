@@ -36,6 +36,8 @@ public final class ModelAggregator {
   private final float[] delta;
   private final double[] aggregate;
   private final float[] result;
+  private long modelChecksum;
+  private long stateChecksum;
 
   /** Prepares to fold models of one layout; not thread-safe. */
   public ModelAggregator(
@@ -189,7 +191,19 @@ public final class ModelAggregator {
         }
         updateAt += trainable ? end - start : 0;
       }
+      modelChecksum = out.writtenChecksum();
+      stateChecksum = after == null ? 0 : after.writtenChecksum();
     }
+  }
+
+  /** The {@link FloatFile#writtenChecksum} of the last model that was written. */
+  public long modelChecksum() {
+    return modelChecksum;
+  }
+
+  /** The same of the optimizer's state after it. */
+  public long stateChecksum() {
+    return stateChecksum;
   }
 
   private void accumulate(TileFold tiles, UpdateTiles updates, long at, int length)

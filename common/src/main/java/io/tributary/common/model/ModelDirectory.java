@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -107,7 +108,16 @@ public final class ModelDirectory {
    * @throws IOException when size or a value is wrong, or the disk fails
    */
   public String seal(Path unsealed, long values) throws IOException {
-    String digest = scan(unsealed, values, null);
+    return seal(unsealed, values, OptionalLong.empty());
+  }
+
+  /**
+   * The same, and refuses a file that has changed since it was written. Its digest would hide that.
+   *
+   * @param written the {@link FloatFile#writtenChecksum} of its writer, if that is known
+   */
+  public String seal(Path unsealed, long values, OptionalLong written) throws IOException {
+    String digest = scan(unsealed, values, null, written);
     boolean state = unsealed.toString().endsWith(STATE_SUFFIX + DurableFiles.TEMPORARY_SUFFIX);
     DurableFiles.publish(unsealed, state ? stateFile(digest) : weightsFile(digest));
     return digest;
@@ -164,7 +174,7 @@ public final class ModelDirectory {
     if (!Files.exists(file)) {
       throw new IOException(file + " is missing");
     }
-    String actual = scan(file, values, null);
+    String actual = scan(file, values, null, OptionalLong.empty());
     if (!actual.equals(digest)) {
       throw new IOException(file + " has SHA-256 " + actual);
     }
@@ -200,7 +210,7 @@ public final class ModelDirectory {
     Path file = weightsFile(description.digest());
     float[] weights = new float[description.config().layout().parameterCount()];
     try {
-      String digest = scan(file, weights.length, weights);
+      String digest = scan(file, weights.length, weights, OptionalLong.empty());
       if (!digest.equals(description.digest())) {
         throw failed(file + " has SHA-256 " + digest + ": the file was changed; " + FETCH_AGAIN);
       }
@@ -239,7 +249,8 @@ public final class ModelDirectory {
    *
    * @param into gets the values, if it is not null; then {@code count} is its length
    */
-  private static String scan(Path path, long count, float[] into) throws IOException {
+  private static String scan(Path path, long count, float[] into, OptionalLong written)
+      throws IOException {
     try (FloatFile file = FloatFile.open(path)) {
       long expected = count * Float.BYTES;
       if (file.sizeBytes() != expected) {
@@ -249,9 +260,11 @@ public final class ModelDirectory {
       }
       MessageDigest sha256 = Sha256.begin();
       float[] piece = new float[FloatFile.PIECE_VALUES];
+      long checksum = 0;
       for (long at = 0; at < count; at += piece.length) {
         int values = (int) Math.min(piece.length, count - at);
         file.read(at, piece, 0, values, sha256);
+        checksum += written.isPresent() ? FloatFile.checksum(at, piece, 0, values) : 0;
         int wrong = FloatFile.firstNotFinite(piece, 0, values);
         if (wrong >= 0) {
           throw new IOException(
@@ -260,6 +273,9 @@ public final class ModelDirectory {
         if (into != null) {
           System.arraycopy(piece, 0, into, (int) at, values);
         }
+      }
+      if (checksum != written.orElse(0)) {
+        throw new IOException(path + " has changed since it was written: check the disk");
       }
       return Sha256.hex(sha256);
     }

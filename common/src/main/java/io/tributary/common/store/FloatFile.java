@@ -29,6 +29,7 @@ public final class FloatFile implements Closeable {
 
   private final Path path;
   private final FileChannel channel;
+  private long written;
 
   private FloatFile(Path path, FileChannel channel) {
     this.path = path;
@@ -114,6 +115,25 @@ public final class FloatFile implements Closeable {
         channel.write(piece, position + piece.position());
       }
     }
+    written += checksum(at, values, from, count);
+  }
+
+  /** Returns the sum of the {@link #checksum}s of all that was written here. */
+  public long writtenChecksum() {
+    return written;
+  }
+
+  /**
+   * Returns a checksum of values at their place in a file. Those of a file's pieces add up to the
+   * same in any order, and one flipped bit always changes that sum. It is no defence against a
+   * liar.
+   */
+  public static long checksum(long at, float[] values, int from, int count) {
+    long sum = 0;
+    for (int i = 0; i < count; i++) {
+      sum += Float.floatToRawIntBits(values[from + i]) * (2 * (at + i) + 1);
+    }
+    return sum;
   }
 
   /** Writes an array to a stream as it would lie in a file. */

@@ -56,6 +56,22 @@ class FloatFileTest {
   }
 
   @Test
+  void theChecksumOfPiecesIsThatOfTheWholeAndEveryBitChangesIt() throws IOException {
+    float[] values = ramp(9);
+    long whole = FloatFile.checksum(0, values, 0, 9);
+    try (FloatFile file = FloatFile.create(path)) {
+      file.write(4, values, 4, 5);
+      file.write(0, values, 0, 4);
+      assertThat(file.writtenChecksum()).isEqualTo(whole);
+    }
+    for (int bit = 0; bit < 9 * Float.SIZE; bit++) {
+      ByteBuffer bytes = FloatFile.bytes(values);
+      bytes.put(bit / 8, (byte) (bytes.get(bit / 8) ^ (1 << (bit % 8))));
+      assertThat(FloatFile.checksum(0, FloatFile.values(bytes), 0, 9)).isNotEqualTo(whole);
+    }
+  }
+
+  @Test
   void readsAndHashesWhatWasWrittenAtAnyPlace() throws IOException {
     write(ramp(MANY));
     ByteArrayOutputStream stream = new ByteArrayOutputStream();

@@ -39,6 +39,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -278,8 +279,16 @@ public final class FileModelStore implements ModelStore {
           Optional<String> state =
               stateValues == 0
                   ? Optional.empty()
-                  : Optional.of(models.seal(models.unsealedStateFile(NEXT), stateValues));
-          String digest = models.seal(models.unsealedFile(NEXT), layout.parameterCount());
+                  : Optional.of(
+                      models.seal(
+                          models.unsealedStateFile(NEXT),
+                          stateValues,
+                          OptionalLong.of(fold.stateChecksum())));
+          String digest =
+              models.seal(
+                  models.unsealedFile(NEXT),
+                  layout.parameterCount(),
+                  OptionalLong.of(fold.modelChecksum()));
           crash.reached(CrashMoment.MODEL_SEALED);
           ModelReference next = reference(draft.round(), digest, state);
           ledger.publish(

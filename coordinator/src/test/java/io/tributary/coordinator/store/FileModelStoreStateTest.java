@@ -24,6 +24,7 @@ import io.tributary.coordinator.ledger.MemoryLedger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.round.UpdateReceipt;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -190,6 +191,44 @@ class FileModelStoreStateTest {
               .hasSize(1);
         }
       }
+    }
+  }
+
+  @Test
+  void aBitThatFlipsBetweenFoldAndSealIsNotPublishedAndTheNextFoldIsSound() throws Exception {
+    FileModelStore whole = store();
+    round(whole, 1, whole.initialise().join());
+    ModelRow expected = ledger.head(RUN_ID).orElseThrow();
+    for (boolean inState : List.of(false, true)) {
+      home("flipped in state " + inState);
+      Path file = inState ? models.unsealedStateFile("next") : models.unsealedFile("next");
+      FileModelStore store =
+          store(
+              moment -> {
+                if (moment == CrashMoment.UPDATES_FOLDED) {
+                  flipLowestBitOfLastValue(file);
+                }
+              },
+              false);
+      ModelReference zero = store.initialise().join();
+      assertThatThrownBy(() -> round(store, 1, zero))
+          .rootCause()
+          .isInstanceOf(IOException.class) // which costs no attempt
+          .hasMessageContaining(file + " has changed since it was written");
+      assertThat(ledger.models(RUN_ID)).hasSize(1);
+
+      round(store(), 1, zero);
+      assertThat(ledger.head(RUN_ID)).hasValue(expected);
+    }
+  }
+
+  private static void flipLowestBitOfLastValue(Path file) {
+    try {
+      byte[] bytes = Files.readAllBytes(file);
+      bytes[bytes.length - Float.BYTES] ^= 1;
+      Files.write(file, bytes);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
