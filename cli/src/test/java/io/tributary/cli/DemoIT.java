@@ -33,12 +33,13 @@ class DemoIT {
     ProcessBuilder builder = new ProcessBuilder(command);
     if (small) {
       String job = Files.readString(DISTRIBUTION.resolve("examples/jobs/shakespeare.yaml"));
-      assertThat(job).contains("epochs: 1", "rejoin-grace-millis: 4000");
+      assertThat(job).contains("epochs: 1", "held-out-share: 0.1", "rejoin-grace-millis: 4000");
       Path other = directory.resolve("distribution");
       Files.writeString(
           Files.createDirectories(other.resolve("examples/jobs")).resolve("shakespeare.yaml"),
           // The round waits for the killed site, however slowly that starts.
           job.replace("epochs: 1", "steps: 40")
+              .replace("held-out-share: 0.1", "held-out-share: 0.02")
               .replace("grace-millis: 4000", "grace-millis: 170000"));
       Files.createSymbolicLink(
           Files.createDirectory(other.resolve("bin")).resolve("tributary"), LAUNCHER);

@@ -59,29 +59,30 @@ class FamilyPresetsIT {
 
   private static Map<String, String> models() {
     Map<String, String> models = new LinkedHashMap<>();
-    models.put("gpt-tiny", "preset: gpt-tiny, context-length: 24");
-    models.put("gpt-small", "preset: gpt-small, layers: 2, context-length: 16");
-    models.put("shakespeare-tiny", "preset: shakespeare-tiny, context-length: 24");
-    models.put("llama-tiny", "preset: llama-tiny, context-length: 24");
-    models.put("moe-tiny", "preset: moe-tiny, context-length: 24");
+    models.put("gpt-tiny", "preset: gpt-tiny, layers: 2, context-length: 24");
+    models.put("gpt-small", "preset: gpt-small, layers: 1, context-length: 16");
+    models.put("shakespeare-tiny", "preset: shakespeare-tiny, layers: 2, context-length: 24");
+    models.put("llama-tiny", "preset: llama-tiny, layers: 2, context-length: 24");
+    models.put("moe-tiny", "preset: moe-tiny, layers: 2, context-length: 24");
     models.put("t5-tiny", "preset: t5-tiny, context-length: 32");
-    models.put("char-lstm", "preset: char-lstm, context-length: 16");
-    models.put("char-gru", "preset: char-lstm, context-length: 16, recurrent: {cell: gru}");
+    models.put("char-lstm", "preset: char-lstm, width: 64, context-length: 16");
+    models.put(
+        "char-gru", "preset: char-lstm, width: 64, context-length: 16, recurrent: {cell: gru}");
     models.put(
         "bert-minilm",
-        "preset: bert-minilm, context-length: 16, layers: 2, width: 96, feed-forward-width: 192,"
+        "preset: bert-minilm, context-length: 16, layers: 2, width: 24, feed-forward-width: 48,"
             + " tokenizer: 'TOKENIZER'");
     models.put(
         "classifier-of-bytes",
-        "preset: gpt-tiny, context-length: 24, stack: encoder,"
+        "preset: gpt-tiny, layers: 2, context-length: 24, stack: encoder,"
             + " head: {kind: classification, classes: 2}");
     models.put(
         "classifier-of-words",
-        "preset: bert-minilm, context-length: 16, layers: 2, width: 96, feed-forward-width: 192,"
+        "preset: bert-minilm, context-length: 16, layers: 2, width: 24, feed-forward-width: 48,"
             + " tokenizer: 'TOKENIZER', head: {kind: classification, classes: 2, pooling: first}");
     models.put(
         "adapters",
-        "preset: llama-tiny, context-length: 24, tuning: {kind: lora, rank: 4, targets:"
+        "preset: llama-tiny, layers: 2, context-length: 24, tuning: {kind: lora, rank: 4, targets:"
             + " [attention.input, feedforward.input, feedforward.output]}");
     return models;
   }

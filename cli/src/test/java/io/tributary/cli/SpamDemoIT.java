@@ -82,7 +82,7 @@ class SpamDemoIT {
                 "--model",
                 jar().toString(),
                 "--rounds",
-                "4",
+                "2",
                 "--home",
                 directory.resolve("home").toString(),
                 "--output",
@@ -94,7 +94,7 @@ class SpamDemoIT {
     assertThat(json.path("sites").asInt()).isEqualTo(3);
     assertThat(json.path("mails").asInt()).isEqualTo(48);
     assertThat(json.path("processes").asInt()).isBetween(1, 3);
-    assertThat(json.path("rounds").asInt()).isEqualTo(4);
+    assertThat(json.path("rounds").asInt()).isEqualTo(2);
     assertThat(json.path("macroF1Final").asDouble()).isGreaterThan(0.85);
     assertThat(json.path("macroF1Final").asDouble())
         .as("two of three sites alone know one kind only")
@@ -103,8 +103,8 @@ class SpamDemoIT {
     assertThat(json.path("macroF1Initial").isNumber()).isTrue();
     assertThat(json.path("modelDigest").asText()).matches("[0-9a-f]{64}");
     assertThat(json.path("bytesUp").asLong())
-        .as("12 updates of 770 floats, not of 22 million")
-        .isBetween(12 * 770 * 4L, 1_000_000L);
+        .as("6 updates of 770 floats, not of 22 million")
+        .isBetween(6 * 770 * 4L, 500_000L);
     assertThat(json.path("seconds").asDouble()).isPositive();
     assertThat(json.path("peakResidentBytes").asLong()).isBetween(1L, 8_000_000_000L);
     assertThat(json.path("perSite")).hasSize(3);

@@ -140,16 +140,35 @@ class TrainersIT {
     learnTogether(process(python("numpy, torch"), "pytorch_mlp.py"), "pytorch_mlp");
   }
 
-  /** {@code -Dtributary.rounds=10} runs the job as it is shipped. */
   @Tag("slow")
   @Test
   void shakespeareWithHalfOfTheSitesOnPyTorchEndsWithinOnePercent() throws Exception {
+    JobSpec job = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
+    endsWithinOnePercent(
+        job.with(job.seed(), 1, job.round().withCohort(2, 2)).withLocal(job.local().withSteps(40)),
+        8_000);
+  }
+
+  /** {@code -Dtributary.rounds=10} runs the job as it is shipped. */
+  @Tag("slow")
+  @Tag("repeats")
+  @Test
+  void soItDoesWithAllSitesAndWholeEpochs() throws Exception {
+    JobSpec job = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
+    endsWithinOnePercent(
+        Kinds.with(job, "rounds", Integer.getInteger("tributary.rounds", 1)), Integer.MAX_VALUE);
+  }
+
+  private void endsWithinOnePercent(JobSpec job, int mostLetters) throws Exception {
     String engine = "engine: {kind: pytorch, python: %s}%n".formatted(python("torch"));
-    JobSpec shipped = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
-    JobSpec job = Kinds.with(shipped, "rounds", Integer.getInteger("tributary.rounds", 1));
     Map<String, byte[]> texts = new LinkedHashMap<>();
     RoleSites.split(SpokenPlays.read(), job.round().cohort())
-        .forEach((name, text) -> texts.put(name, text.getBytes(StandardCharsets.UTF_8)));
+        .forEach(
+            (name, text) ->
+                texts.put(
+                    name,
+                    text.substring(0, Math.min(text.length(), mostLetters))
+                        .getBytes(StandardCharsets.UTF_8)));
     Launcher launcher = Launcher.of(Path.of(System.getProperty("tributary.dist")));
     double[] losses = new double[2];
     for (int mixed = 0; mixed < 2; mixed++) {

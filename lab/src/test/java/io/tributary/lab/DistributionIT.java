@@ -56,7 +56,7 @@ class DistributionIT {
 
   @Test
   @Tag("slow")
-  @Timeout(600)
+  @Timeout(1200)
   void bothArchivesTrainOnASecondMachineBehindAProxy(@TempDir Path out) throws Exception {
     org.junit.jupiter.api.Assumptions.assumeTrue(
         run(

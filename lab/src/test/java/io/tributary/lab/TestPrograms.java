@@ -28,7 +28,11 @@ public final class TestPrograms {
             List.of(
                 "env",
                 "TRIBUTARY_MAIN=" + main.getName(),
-                "TRIBUTARY_CLASSES=" + System.getProperty("java.class.path"),
+                // Not this process's class path: its hundred jars would be opened at every start.
+                "TRIBUTARY_CLASSES="
+                    + Path.of("target/test-classes").toAbsolutePath()
+                    + ":"
+                    + Path.of("target/classes").toAbsolutePath(),
                 "TRIBUTARY_LIMITS=-Xmx64m -XX:+UseSerialGC",
                 "TRIBUTARY_LOG_LEVEL=WARN",
                 "TRIBUTARY_JAVA_OPTS="

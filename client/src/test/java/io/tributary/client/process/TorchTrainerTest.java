@@ -218,13 +218,23 @@ class TorchTrainerTest {
   }
 
   @Tag("slow")
-  @ParameterizedTest
-  @CsvSource({"shakespeare-tiny", "gpt-small", "llama-tiny", "bert-minilm", "cnn"})
-  void gradientsOfEachPresetWithEachTuningAreThoseOfTheReference(String preset) {
-    if (preset.equals("cnn")) {
-      requireSameGradients(job("model: {preset: cnn}", PICTURES, GRADIENT));
-      return;
+  @Test
+  void gradientsOfEachPresetWithEachTuningAreThoseOfTheReference() {
+    requireSameGradients(job("model: {preset: cnn}", PICTURES, GRADIENT));
+    for (String preset : List.of("shakespeare-tiny", "llama-tiny", "bert-minilm")) {
+      requireSameGradientsWithEachTuning(preset + ", SMALL, vocabulary-size: 260");
     }
+  }
+
+  @Tag("slow")
+  @Tag("repeats")
+  @ParameterizedTest
+  @CsvSource({"shakespeare-tiny", "gpt-small", "llama-tiny", "bert-minilm"})
+  void soTheyAreAtThePresetsOwnSize(String preset) {
+    requireSameGradientsWithEachTuning(preset);
+  }
+
+  private static void requireSameGradientsWithEachTuning(String preset) {
     String model = "model: {preset: " + preset + ", tokenizer: bytes, ";
     for (String tuning :
         List.of(

@@ -16,13 +16,24 @@ import org.junit.jupiter.api.Test;
 class FuzzedFramesTest {
   @Test
   @Tag("slow")
-  void aMillionFuzzedFramesThrowNothingAndLeakNothing() {
+  void fuzzedFramesThrowNothingAndLeakNothing() {
+    decode(100_000);
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("repeats")
+  void norDoAMillion() {
+    decode(1_000_000);
+  }
+
+  private static void decode(int frames) {
     // Without Netty's leak detector, which takes a stack trace at every access: the bytes are
     // counted.
     UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, true);
     FrameFuzzer fuzzer = new FrameFuzzer(1, "run.0badcafe");
     Map<String, Integer> ends = new TreeMap<>();
-    for (int i = 0; i < 1_000_000; i++) {
+    for (int i = 0; i < frames; i++) {
       FrameDecoder decoder = new FrameDecoder(WireLimits.DEFAULT);
       if (i % 8 != 0) {
         decoder.admit();
@@ -43,7 +54,7 @@ class FuzzedFramesTest {
       assertThat(channel.finish()).isFalse();
       assertThat(allocator.metric().usedDirectMemory()).isZero();
     }
-    System.out.println("1,000,000 fuzzed frames: " + ends);
-    assertThat(ends.values()).hasSize(3).allMatch(count -> count > 10_000);
+    System.out.println(frames + " fuzzed frames: " + ends);
+    assertThat(ends.values()).hasSize(3).allMatch(count -> count > frames / 100);
   }
 }

@@ -216,7 +216,7 @@ class SimulationTest {
     all.addAll(EnumSet.allOf(io.tributary.lab.faults.disk.Survival.class));
     all.addAll(EnumSet.allOf(io.tributary.common.store.CrashMoment.class));
     all.remove(
-        io.tributary.common.store.CrashMoment.SPEND_RECORDED); // of private jobs: KillCampaignIT
+        io.tributary.common.store.CrashMoment.SPEND_RECORDED); // of private jobs: KilledStateIT
     assertThat(seen).containsAll(all);
   }
 }

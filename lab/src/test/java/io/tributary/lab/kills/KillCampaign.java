@@ -131,7 +131,7 @@ final class KillCampaign implements AutoCloseable {
   }
 
   /** Nobody is killed here, so nobody needs a process of its own. */
-  private JobSummary inThisProcess() {
+  JobSummary inThisProcess() {
     List<ClientAgent> agents = new ArrayList<>();
     try (CoordinatorServer coordinator =
         CoordinatorServer.start(CoordinatorConfig.read(home.coordinatorConfig()))) {
@@ -140,7 +140,7 @@ final class KillCampaign implements AutoCloseable {
           ClientAgent agent =
               ClientAgent.open(
                   SiteConfig.read(home.siteConfig(site)),
-                  AgentOptions.with(unused -> new SteadyTrainer()));
+                  AgentOptions.with(unused -> new SteadyTrainer()).untilDone(true));
           agents.add(agent);
           agent.start();
         }
@@ -150,6 +150,9 @@ final class KillCampaign implements AutoCloseable {
                 .orTimeout(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         assertThat(summary.isCompleted()).as(summary.reason()).isTrue();
+        for (ClientAgent agent : agents) { // each fetches the finished model
+          agent.ending().orTimeout(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS).join();
+        }
         return summary;
       } finally {
         agents.forEach(ClientAgent::close);

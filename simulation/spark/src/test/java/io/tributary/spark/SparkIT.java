@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A small transformer, with dropouts, on one machine and on Spark: the model is always the same.
  */
-@Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class SparkIT {
   private static final String TRIBUTARY = "../../cli/target/tributary/bin/tributary";

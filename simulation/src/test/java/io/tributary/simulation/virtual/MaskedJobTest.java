@@ -110,6 +110,7 @@ import org.slf4j.LoggerFactory;
 class MaskedJobTest {
   private static final String FOUR = "members: [a, b, c, d]";
   private static final List<String> SITES = List.of("a", "b", "c", "d", "e");
+  private static final Map<String, TlsMaterial> MATERIALS = new HashMap<>();
   @TempDir static Path certificates;
   @TempDir Path directory;
 
@@ -156,7 +157,10 @@ class MaskedJobTest {
   }
 
   private static TlsMaterial material(String site) {
-    return TlsMaterial.loadSite(certificates.resolve("sites").resolve(site), Clock.systemUTC());
+    return MATERIALS.computeIfAbsent(
+        site,
+        name ->
+            TlsMaterial.loadSite(certificates.resolve("sites").resolve(name), Clock.systemUTC()));
   }
 
   private static JobSpec job(int cohort, String members) {
