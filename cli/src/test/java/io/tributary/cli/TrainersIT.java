@@ -185,6 +185,7 @@ class TrainersIT {
       }
       try (LocalFederation federation = new LocalFederation(home, launcher)) {
         ManagedProcess coordinator = federation.startCoordinator();
+        await(() -> coordinator.endOfLog().contains("listening on port")); // or the sites warn
         federation.startHost("sites", home.sites());
         assertThat(coordinator.await(Duration.ofMinutes(3L * job.rounds() + 3))).isTrue();
         String lastLine = coordinator.endOfLog().strip().lines().reduce("", (a, b) -> b);
