@@ -160,6 +160,8 @@ public final class ModelAggregator {
         FloatFile out = FloatFile.create(output)) {
       float[][] state =
           new float[ServerStep.stateVectors(step.optimizer(), step.algorithm())][most];
+      modelChecksum = 0;
+      stateChecksum = 0;
       long updateAt = 0; // values of the update before this tensor: frozen ones are not in it
       for (int i = 0; i < layout.tensors().size(); ) {
         boolean trainable = layout.tensors().get(i).trainable();
@@ -181,22 +183,27 @@ public final class ModelAggregator {
             source.read(updateTile, length, aggregate, state);
             step.optimizer().step(base, aggregate, state, length, step.learningRate(), result);
             for (int vector = 0; vector < state.length; vector++) {
-              after.write(stateAt(step, vector, updateTile), state[vector], 0, length);
+              stateChecksum +=
+                  write(after, stateAt(step, vector, updateTile), state[vector], length);
             }
           }
-          out.write(at, trainable ? result : base, 0, length);
+          modelChecksum += write(out, at, trainable ? result : base, length);
           if (step.algorithm().needs(Algorithm.Need.SENT_VECTOR)) {
-            after.write(at, trainable ? result : base, 0, length);
+            stateChecksum += write(after, at, trainable ? result : base, length);
           }
         }
         updateAt += trainable ? end - start : 0;
       }
-      modelChecksum = out.writtenChecksum();
-      stateChecksum = after == null ? 0 : after.writtenChecksum();
     }
   }
 
-  /** The {@link FloatFile#writtenChecksum} of the last model that was written. */
+  /** Writes a tile, and returns its checksum. */
+  private static long write(FloatFile file, long at, float[] tile, int length) throws IOException {
+    file.write(at, tile, 0, length);
+    return FloatFile.checksum(at, tile, 0, length);
+  }
+
+  /** The {@link FloatFile#checksum} of the last model that was written. */
   public long modelChecksum() {
     return modelChecksum;
   }

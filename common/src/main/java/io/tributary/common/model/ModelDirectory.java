@@ -114,7 +114,7 @@ public final class ModelDirectory {
   /**
    * The same, and refuses a file that has changed since it was written. Its digest would hide that.
    *
-   * @param written the {@link FloatFile#writtenChecksum} of its writer, if that is known
+   * @param written the {@link FloatFile#checksum} of what was written, if that is known
    */
   public String seal(Path unsealed, long values, OptionalLong written) throws IOException {
     String digest = scan(unsealed, values, null, written);

@@ -29,7 +29,6 @@ public final class FloatFile implements Closeable {
 
   private final Path path;
   private final FileChannel channel;
-  private long written;
 
   private FloatFile(Path path, FileChannel channel) {
     this.path = path;
@@ -115,12 +114,6 @@ public final class FloatFile implements Closeable {
         channel.write(piece, position + piece.position());
       }
     }
-    written += checksum(at, values, from, count);
-  }
-
-  /** Returns the sum of the {@link #checksum}s of all that was written here. */
-  public long writtenChecksum() {
-    return written;
   }
 
   /**
