@@ -404,7 +404,7 @@ final class RoundDriver extends Phase {
   }
 
   /**
-   * Hashes the round's updates again, after they were read: a check before would miss a bit that
+   * Verifies the round's updates again, after they were read: a check before would miss a bit that
    * flips in between. That bit would go into the model, or pass for a site's lie.
    */
   private void whenVerified(Runnable next) {
@@ -575,7 +575,11 @@ final class RoundDriver extends Phase {
 
   private void opened(RoundEvent end) {
     opening = Optional.empty();
-    whenVerified(() -> handle(end));
+    if (end instanceof RoundEvent.Opened) {
+      handle(end); // the fold reads the updates, and verifies them afterwards
+    } else {
+      whenVerified(() -> handle(end));
+    }
   }
 
   // ---- updates ----

@@ -34,6 +34,8 @@ import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.UpdateReceipt;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -44,6 +46,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +60,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,6 +91,12 @@ public final class SpoolUploadStore implements UploadStore {
 
   /** Damaged updates that one message names. */
   private static final int MOST_NAMED = 8;
+
+  /** A file is read back in pieces that stay in the processor's cache. */
+  private static final int PIECE_BYTES = 128 << 10;
+
+  private static final ThreadLocal<ByteBuffer> PIECES =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(PIECE_BYTES));
 
   private static final String SUFFIX = ".part";
   private static final Pattern ATTEMPT = Pattern.compile("([0-9]{1,9})\\.([0-9]{1,9})");
@@ -271,7 +281,42 @@ public final class SpoolUploadStore implements UploadStore {
 
   @Override
   public CompletableFuture<Void> verify() {
-    return check(committed()).thenAccept(this::requireNone);
+    return check(committed(), this::isAsItCame).thenAccept(this::requireNone);
+  }
+
+  /**
+   * Whether a file has the checksum that its chunks had when they matched their digests. That finds
+   * a flipped bit at a small part of the price of SHA-256. False also where it is not known.
+   */
+  private boolean isAsItCame(UploadRow row) {
+    TaskId task = new TaskId(job.runId(), row.round(), row.attempt(), TaskId.Kind.TRAIN);
+    Upload upload = uploads.get(new Key(row.site(), task));
+    if (upload == null || upload.committedChecksum.isEmpty()) {
+      return false;
+    }
+    Path file = file(row.round(), row.attempt(), row.site());
+    ByteBuffer piece = PIECES.get();
+    try (FileChannel channel = FileChannel.open(file)) {
+      long sum = 0;
+      for (long chunk = 0; chunk < row.totalBytes(); chunk += row.chunkBytes()) {
+        long end = Math.min(row.totalBytes(), chunk + row.chunkBytes());
+        CRC32C crc = new CRC32C();
+        for (long at = chunk; at < end; at += PIECE_BYTES) {
+          piece.clear().limit((int) Math.min(PIECE_BYTES, end - at));
+          DurableFiles.readFully(channel, at, piece, file);
+          crc.update(piece.flip());
+        }
+        sum += checksum(chunk, crc);
+      }
+      return channel.size() == row.totalBytes() && sum == upload.committedChecksum.getAsLong();
+    } catch (IOException e) {
+      return false; // hashing it says what is wrong
+    }
+  }
+
+  /** One chunk's part of a file's checksum. The parts add up to the same in any order. */
+  private static long checksum(long offset, CRC32C crc) {
+    return crc.getValue() * (2 * offset + 1);
   }
 
   private void requireNone(List<Damage> damages) {
@@ -286,7 +331,7 @@ public final class SpoolUploadStore implements UploadStore {
       return CompletableFuture.completedFuture(
           examined.get().stream().filter(damage -> committed.contains(damage.row())).toList());
     }
-    return check(committed);
+    return check(committed, row -> false);
   }
 
   private int openRound() {
@@ -408,11 +453,17 @@ public final class SpoolUploadStore implements UploadStore {
 
   // ---- after a restart: whether every committed update is still what its receipt says ----
 
-  /** Checks each row's file; completes with those that are damaged, in the order of the rows. */
-  private CompletableFuture<List<Damage>> check(List<UploadRow> rows) {
+  /**
+   * Hashes each row's file; completes with those that are damaged, in the order of the rows.
+   *
+   * @param sound tells which files need no hashing
+   */
+  private CompletableFuture<List<Damage>> check(List<UploadRow> rows, Predicate<UploadRow> sound) {
     List<CompletableFuture<Optional<Damage>>> checks = new ArrayList<>();
     for (UploadRow row : rows) {
-      checks.add(CompletableFuture.supplyAsync(() -> checkOne(row), pool));
+      checks.add(
+          CompletableFuture.supplyAsync(
+              () -> sound.test(row) ? Optional.<Damage>empty() : checkOne(row), pool));
     }
     return CompletableFuture.allOf(checks.toArray(CompletableFuture[]::new))
         .thenApply(nothing -> checks.stream().flatMap(check -> check.join().stream()).toList());
@@ -681,6 +732,8 @@ public final class SpoolUploadStore implements UploadStore {
     private final AtomicBoolean forcing = new AtomicBoolean(); // early, and has not begun
     private ChunkSpool spool; // null: not open
     private ValueCheck checked; // of what the spool has
+    private long checksum; // of the same
+    private volatile OptionalLong committedChecksum = OptionalLong.empty(); // for any thread
     private Manifest manifest;
     private long verifiedBytes;
     private Optional<Commit> refused = Optional.empty();
@@ -714,10 +767,18 @@ public final class SpoolUploadStore implements UploadStore {
       UpdateRules rules = job.spec().update();
       checked = new ValueCheck(layout, rules.maxAbs(), rules.encoding());
       // Masked values are checked as a sum, and a ticket has none.
-      ChunkInspector inspector =
+      ChunkInspector values =
           job.spec().masksUpdates() || offered.totalBytes() == RemoteSum.TICKET_BYTES
               ? ChunkInspector.NONE
               : checked;
+      checksum = 0;
+      ChunkInspector inspector =
+          (offset, content) -> {
+            CRC32C crc = new CRC32C();
+            crc.update(content.duplicate());
+            checksum += checksum(offset, crc);
+            values.inspect(offset, content);
+          };
       prepare(task.round(), task.attempt());
       try {
         return ChunkSpool.open(file, offered, inspector);
@@ -810,6 +871,10 @@ public final class SpoolUploadStore implements UploadStore {
       force();
       crash.reached(CrashMoment.SPOOL_FORCED);
       Commit commit = settle(site, task, facts);
+      if (commit instanceof Commit.Durable durable
+          && durable.receipt().updateDigest().equals(manifest.digest().hex())) {
+        committedChecksum = OptionalLong.of(checksum);
+      }
       close();
       return commit;
     }

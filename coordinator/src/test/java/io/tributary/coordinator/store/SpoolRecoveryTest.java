@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -129,6 +130,24 @@ class SpoolRecoveryTest {
         .hasMessageContaining("--discard-damaged-updates");
     assertThat(spooled(Samples.NORTH)).exists();
     assertThat(committed()).hasSize(2);
+  }
+
+  @Test
+  void theStoreThatTookAnUpdateFindsABitFlippedInAnyByteAndAByteTooMany() throws IOException {
+    SpoolUploadStore store = newStore();
+    upload(store, Samples.NORTH, Samples.update(0.5f));
+    Path file = spooled(Samples.NORTH);
+    byte[] sound = Files.readAllBytes(file);
+    for (int at = 0; at < sound.length; at += 61) { // several places in each chunk
+      byte[] flipped = sound.clone();
+      flipped[at] ^= (byte) (1 << (at % 8));
+      Files.write(file, flipped);
+      assertThat(store.verify()).as("byte %d", at).isCompletedExceptionally();
+    }
+    Files.write(file, Arrays.copyOf(sound, sound.length + 1));
+    assertThat(store.verify()).isCompletedExceptionally();
+    Files.write(file, sound);
+    assertThat(store.verify()).isCompleted().isNotCompletedExceptionally();
   }
 
   @Test
