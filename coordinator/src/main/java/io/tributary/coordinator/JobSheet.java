@@ -138,7 +138,7 @@ public final class JobSheet {
             words.values().stream().filter(Sites.LastWord::connected).count(),
             "this round",
             running ? phase(status) : null);
-    facts.putAll(results(new BestRound(job, history).kept(view.state().equals("completed"))));
+    facts.putAll(results(kept(view)));
     List<Section> sections =
         new ArrayList<>(
             List.of(
@@ -156,6 +156,18 @@ public final class JobSheet {
             queue(all),
             yaml));
     return new Sheet(sections);
+  }
+
+  /**
+   * The record of the job's model. The live history has only the newest rounds, so the best of them
+   * need not be the job's best.
+   */
+  private Optional<RoundRecord> kept(JobView view) {
+    boolean best = view.state().equals("completed") && job.keep() == JobSpec.Keep.BEST;
+    return history.stream()
+        .filter(record -> record.heldOut() != null)
+        .filter(record -> !best || record.modelDigest().equals(view.modelDigest()))
+        .reduce((earlier, later) -> later);
   }
 
   private Cell state(String state, int round, String reason) {

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -37,6 +38,9 @@ final class JobViews {
   private final Ledger ledger;
   private final Path home;
   private final Function<JobRow, String> states;
+
+  /** By run. Each takes all records of its job to find, and a live page lists all jobs again. */
+  private final Map<String, String> bestDigests = new ConcurrentHashMap<>();
 
   /**
    * Makes the view.
@@ -82,9 +86,16 @@ final class JobViews {
 
   /** Of the model that the job's directory describes; null if there is none. */
   private String keptDigest(JobRow row) {
-    return row.state() == JobState.COMPLETED && row.spec().keep() == JobSpec.Keep.BEST
-        ? new BestRound(row.spec(), records(ledger, row)).kept(true).orElseThrow().modelDigest()
-        : ledger.head(row.runId()).map(ModelRow::digest).orElse(null);
+    if (row.state() != JobState.COMPLETED || row.spec().keep() != JobSpec.Keep.BEST) {
+      return ledger.head(row.runId()).map(ModelRow::digest).orElse(null);
+    }
+    if (bestDigests.size() > MAX_LISTED) {
+      bestDigests.clear();
+    }
+    return bestDigests.computeIfAbsent(
+        row.runId(),
+        any ->
+            new BestRound(row.spec(), records(ledger, row)).kept(true).orElseThrow().modelDigest());
   }
 
   List<JobView> all() {
