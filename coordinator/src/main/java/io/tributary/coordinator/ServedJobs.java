@@ -859,8 +859,7 @@ final class ServedJobs implements Jobs {
           new Job(
               row,
               stores,
-              LedgerRoundJournal.open(
-                  row.runId(), ledger, directory.rounds(), ports.disk(), ports.crash()));
+              LedgerRoundJournal.open(row.runId(), ledger, directory.rounds(), ports.disk()));
       byId.put(job.runId(), job);
       spools.put(job.runId(), job.uploads());
       leases.join(job.runId());

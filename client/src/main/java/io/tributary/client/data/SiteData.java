@@ -109,21 +109,22 @@ public final class SiteData {
       JobSpec job, boolean oneClass, Consumer<DataProblem> findings) {
     List<Object> key =
         List.of(job.name(), job.data(), job.model(), job.seed(), job.rounds(), oneClass);
-    if (!examples.containsKey(key)) {
+    TableExamples known = examples.get(key);
+    if (known == null) {
       if (examples.size() == MAX_KEPT_JOBS) {
         examples.clear();
       }
-      examples.put(
-          key,
+      known =
           new TableExamples(
               table,
               rows == null ? IntStream.range(0, table.rows()) : IntStream.of(rows),
               job,
               oneClass,
-              heldOut));
-      examples.get(key).reading().problems().forEach(findings);
+              heldOut);
+      examples.put(key, known);
+      known.reading().problems().forEach(findings);
     }
-    return examples.get(key);
+    return known;
   }
 
   /**

@@ -1,8 +1,6 @@
 package io.tributary.coordinator.store;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.common.store.CrashMoment;
-import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
@@ -23,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one job's records in the ledger, and a copy of them in {@code rounds.jsonl}, one JSON
- * object a line. The copy is written anew from the ledger at start, and before the next record
- * whenever a write has failed, so that it never says anything else than the ledger.
+ * Copies one job's records to {@code rounds.jsonl}, one JSON object a line, once they are in the
+ * ledger. The copy is written anew from the ledger at start, and before the next record whenever a
+ * write has failed, so that it never says anything else than the ledger.
  */
 public final class LedgerRoundJournal implements Consumer<RoundRecord> {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerRoundJournal.class);
@@ -36,17 +34,14 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
   private final Ledger ledger;
   private final Path file;
   private final SerialExecutor lane;
-  private final CrashPoint crash;
   private final Set<Attempt> written = new HashSet<>(); // confined to the lane once made
   private boolean stale; // confined to the lane once made: the copy lacks something
 
-  private LedgerRoundJournal(
-      String runId, Ledger ledger, Path file, Executor pool, CrashPoint crash) {
+  private LedgerRoundJournal(String runId, Ledger ledger, Path file, Executor pool) {
     this.runId = runId;
     this.ledger = ledger;
     this.file = file;
     this.lane = new SerialExecutor(pool);
-    this.crash = crash;
   }
 
   /**
@@ -56,9 +51,9 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
    * @param pool where records are written, one at a time
    * @throws IOException when the copy cannot be written
    */
-  public static LedgerRoundJournal open(
-      String runId, Ledger ledger, Path file, Executor pool, CrashPoint crash) throws IOException {
-    LedgerRoundJournal journal = new LedgerRoundJournal(runId, ledger, file, pool, crash);
+  public static LedgerRoundJournal open(String runId, Ledger ledger, Path file, Executor pool)
+      throws IOException {
+    LedgerRoundJournal journal = new LedgerRoundJournal(runId, ledger, file, pool);
     journal.rewrite();
     return journal;
   }
@@ -72,7 +67,7 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
             .mapToLong(json -> json.getBytes(StandardCharsets.UTF_8).length + 1)
             .sum();
     if (Files.exists(file) && Files.size(file) != bytes) {
-      new LedgerRoundJournal(runId, ledger, file, Runnable::run, CrashPoint.NONE).rewrite();
+      new LedgerRoundJournal(runId, ledger, file, Runnable::run).rewrite();
     }
   }
 
@@ -82,9 +77,7 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
         () -> {
           try {
             write(new Attempt(record.round(), record.attempt()), Json.of(record));
-          } catch (LedgerException e) {
-            LOG.error("round {} is not recorded: {}", record.round(), e.getMessage());
-          } catch (IOException e) {
+          } catch (IOException | LedgerException e) {
             stale = true;
             LOG.error(
                 "round {} is recorded, but not in {} yet: {}", record.round(), file, e.toString());
@@ -93,8 +86,6 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
   }
 
   private void write(Attempt attempt, String json) throws IOException {
-    ledger.addRecord(runId, attempt.round(), attempt.attempt(), json);
-    crash.reached(CrashMoment.ROUND_RECORDED);
     if (stale) {
       rewrite();
     } else if (written.add(attempt)) { // the first record of an attempt stands

@@ -1,10 +1,8 @@
 package io.tributary.coordinator.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.common.store.CrashMoment;
-import io.tributary.common.store.CrashPoint;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.Ledger;
 import java.io.IOException;
@@ -20,32 +18,36 @@ class LedgerRoundJournalTest {
   @TempDir Path directory;
   private final Ledger ledger = Samples.ledgerAtRound(0);
 
-  private static RoundRecord record(int round, String reason) {
-    return new RoundRecord(
-        "sample",
-        round,
-        1,
-        "aborted",
-        reason,
-        "then",
-        List.of("a"),
-        List.of(),
-        "base",
-        null,
-        null,
-        1,
-        2,
-        3.5,
-        0.5,
-        null);
+  /** Adds a record to the ledger, as a job does before it tells the journal. */
+  private RoundRecord record(int round, String reason) {
+    RoundRecord record =
+        new RoundRecord(
+            "sample",
+            round,
+            1,
+            "aborted",
+            reason,
+            "then",
+            List.of("a"),
+            List.of(),
+            "base",
+            null,
+            null,
+            1,
+            2,
+            3.5,
+            0.5,
+            null);
+    ledger.addRecord(RUN_ID, round, 1, Json.of(record));
+    return record;
   }
 
   private Path file() {
     return directory.resolve("rounds.jsonl");
   }
 
-  private LedgerRoundJournal open(CrashPoint crash) throws IOException {
-    return LedgerRoundJournal.open(RUN_ID, ledger, file(), Runnable::run, crash);
+  private LedgerRoundJournal open() throws IOException {
+    return LedgerRoundJournal.open(RUN_ID, ledger, file(), Runnable::run);
   }
 
   private void assertCopyIsTheLedger(int records) throws IOException {
@@ -54,7 +56,7 @@ class LedgerRoundJournalTest {
 
   @Test
   void keepsOneObjectALineAndLeavesAbsentValuesOut() throws IOException {
-    LedgerRoundJournal journal = open(CrashPoint.NONE);
+    LedgerRoundJournal journal = open();
     journal.accept(record(1, "why"));
     journal.accept(record(2, "why"));
     assertCopyIsTheLedger(2);
@@ -65,8 +67,8 @@ class LedgerRoundJournalTest {
 
   @Test
   void theFirstRecordOfAnAttemptStandsInBoth() throws IOException {
-    open(CrashPoint.NONE).accept(record(1, "the one"));
-    LedgerRoundJournal journal = open(CrashPoint.NONE);
+    open().accept(record(1, "the one"));
+    LedgerRoundJournal journal = open();
     journal.accept(record(1, "another"));
     assertCopyIsTheLedger(1);
     assertThat(Files.readString(file())).contains("the one").doesNotContain("another");
@@ -74,26 +76,26 @@ class LedgerRoundJournalTest {
 
   @Test
   void mendsACopyThatIsCutOrLostOrSaysSomethingElse() throws IOException {
-    open(CrashPoint.NONE).accept(record(1, "why"));
+    open().accept(record(1, "why"));
     for (String content : new String[] {"{\"run\":\"ru", "", "{\"round\":9,\"attempt\":1}\n"}) {
       Files.writeString(file(), content);
-      var unusedJournal = open(CrashPoint.NONE);
+      var unusedJournal = open();
       assertCopyIsTheLedger(1);
     }
   }
 
   @Test
   void aKillBetweenLedgerAndCopyIsMadeGoodAtTheNextStart() throws IOException {
-    LedgerRoundJournal dying = open(new Samples.DiesAt(CrashMoment.ROUND_RECORDED));
-    assertThatThrownBy(() -> dying.accept(record(1, "why"))).hasMessageContaining("killed");
+    var unusedKilled = open();
+    var unusedNeverCopied = record(1, "why");
     assertThat(Files.readAllLines(file())).isEmpty();
-    open(CrashPoint.NONE).accept(record(2, "why"));
+    open().accept(record(2, "why"));
     assertCopyIsTheLedger(2);
   }
 
   @Test
   void aCopyThatCouldNotBeWrittenIsWholeAgainWithTheNextRecord() throws IOException {
-    LedgerRoundJournal journal = open(CrashPoint.NONE);
+    LedgerRoundJournal journal = open();
     Files.delete(file());
     Files.createDirectory(file()); // in the way
     journal.accept(record(1, "why"));

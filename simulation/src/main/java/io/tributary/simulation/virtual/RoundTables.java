@@ -1,8 +1,9 @@
 package io.tributary.simulation.virtual;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
@@ -35,6 +36,11 @@ final class RoundTables {
       List.of("accuracy", "majorityAccuracy", "balancedAccuracy", "macroF1", "auc", "rmse", "r2");
   private static final String WALL = "wallSeconds";
   private static final String TRAINING = "trainingSeconds";
+
+  /** A line of JSON: the record's fields, and behind them {@link #WALL} and {@link #TRAINING}. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  private record Measured(
+      @JsonUnwrapped RoundRecord record, Double wallSeconds, Double trainingSeconds) {}
 
   private final List<String> columns = new ArrayList<>(COLUMNS);
   private final Path csv;
@@ -96,12 +102,9 @@ final class RoundTables {
 
   /** Adds a line to both files. */
   void add(RoundRecord record, RoundLine line) throws IOException {
-    ObjectNode json = Json.MAPPER.valueToTree(record);
-    if (line.wallSeconds() != null) {
-      json.put(WALL, line.wallSeconds());
-      json.put(TRAINING, line.trainingSeconds());
-    }
-    append(jsonLines, Json.MAPPER.writeValueAsString(json) + "\n");
+    append(
+        jsonLines,
+        Json.of(new Measured(record, line.wallSeconds(), line.trainingSeconds())) + "\n");
     StringBuilder row = new StringBuilder();
     try (CSVPrinter printer = new CSVPrinter(row, CSVFormat.RFC4180)) {
       JsonNode cells = Json.MAPPER.valueToTree(line);
