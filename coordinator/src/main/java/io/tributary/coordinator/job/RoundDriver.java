@@ -535,34 +535,34 @@ final class RoundDriver extends Phase {
               }
             },
             masks.disk),
-        nonces -> {
-          if (detached || ended) {
-            return;
-          }
-          if (ledger.attempt(context.runId(), plan.round()).orElseThrow().tasks().stream()
-                  .filter(row -> row.state().equals(AttemptRows.DURABLE))
-                  .count()
-              != updates.size()) {
-            handle(
-                new RoundEvent.AggregationFailed(
-                    context.now(),
-                    attempt,
-                    "damaged updates were discarded after it had closed, and members open only one"
-                        + " set of a round. Go on with `tributary job clone --from-head`"));
-          } else if (JobMasks.row(ledger, context.job(), plan.round(), MaskRow.Kind.OPENED)
-              .isPresent()) {
-            handle(new RoundEvent.Opened(context.now()));
-          } else {
-            opening = Optional.of(new Opening(context, task(attempt), round, updates, sum, nonces));
-            opening.get().remind();
-            context.crash().reached(CrashMoment.MEMBERS_ASKED);
-          }
-        },
-        failure -> {
-          if (!ended) {
-            aggregationFailed(attempt, "opening failed: ", failure);
-          }
-        });
+        // Members record the nonces for good, and open no second set: none may be damaged.
+        nonces -> whenVerified(() -> askMembers(attempt, round, updates, sum, nonces)),
+        failure -> whenVerified(() -> aggregationFailed(attempt, "opening failed: ", failure)));
+  }
+
+  private void askMembers(
+      int attempt,
+      MaskedRound round,
+      List<RoundEffect.Contribution> updates,
+      MaskedSum sum,
+      List<ByteString> nonces) {
+    if (ledger.attempt(context.runId(), plan.round()).orElseThrow().tasks().stream()
+            .filter(row -> row.state().equals(AttemptRows.DURABLE))
+            .count()
+        != updates.size()) {
+      handle(
+          new RoundEvent.AggregationFailed(
+              context.now(),
+              attempt,
+              "damaged updates were discarded after it had closed, and members open only one"
+                  + " set of a round. Go on with `tributary job clone --from-head`"));
+    } else if (JobMasks.row(ledger, context.job(), plan.round(), MaskRow.Kind.OPENED).isPresent()) {
+      handle(new RoundEvent.Opened(context.now()));
+    } else {
+      opening = Optional.of(new Opening(context, task(attempt), round, updates, sum, nonces));
+      opening.get().remind();
+      context.crash().reached(CrashMoment.MEMBERS_ASKED);
+    }
   }
 
   Optional<Opening> opening() {
@@ -575,11 +575,7 @@ final class RoundDriver extends Phase {
 
   private void opened(RoundEvent end) {
     opening = Optional.empty();
-    if (end instanceof RoundEvent.Opened) {
-      handle(end); // the fold reads the updates, and verifies them afterwards
-    } else {
-      whenVerified(() -> handle(end));
-    }
+    handle(end); // it rests on what was read and verified before the members were asked
   }
 
   // ---- updates ----

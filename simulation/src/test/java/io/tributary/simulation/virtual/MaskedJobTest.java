@@ -26,6 +26,7 @@ import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskKey;
@@ -862,6 +863,26 @@ class MaskedJobTest {
         .hasMessageContainingAll("a.part has digest", "discarding fails the job");
     bytes[1] ^= 1;
     Files.write(spool, bytes);
+    startCoordinator();
+    assertThat(play()).startsWith("COMPLETED");
+    assertEachRoundAdded(30.0 / 10 / 16);
+  }
+
+  @Test
+  void membersAreNotShownADamagedNonceSoTheRestoredFileStillOpens() throws IOException {
+    Path spool = directory.resolve("runs/job/spool/1.1/a.part");
+    passes = (site, message) -> !(site.equals("d") && message.hasUploadCommit());
+    JobSpec job = job(4, "");
+    submit(job, 4);
+    time.advance(2_000);
+    byte[] sound = Files.readAllBytes(spool);
+    byte[] damaged = sound.clone();
+    damaged[job.updateLayout().trainableCount() * MaskFormat.VALUE_BYTES] ^= 1;
+    Files.write(spool, damaged);
+    passes = (site, message) -> true;
+    toSite.get("d").close("cut"); // it comes back, and commits its update
+    assertThatThrownBy(this::play).hasMessageContaining("a.part has digest");
+    Files.write(spool, sound);
     startCoordinator();
     assertThat(play()).startsWith("COMPLETED");
     assertEachRoundAdded(30.0 / 10 / 16);
