@@ -279,10 +279,13 @@ final class JobCommand extends Noun {
       description = "Show round, sites and losses of the running job, or else of the newest one.",
       footer = {"", "Example:", "  tributary job status --config coordinator.yaml"})
   static final class Status extends Question {
+    @Parameters(arity = "0..1", paramLabel = "NAME", description = "Show this job instead.")
+    private String name;
+
     @Override
     public Integer call() {
       return tell(
-          jobs().status(),
+          name == null ? jobs().status() : jobs().job(name).status(),
           (out, status) -> {
             JobTexts.status(out, status);
             sayIfPrivate(out, status.job());

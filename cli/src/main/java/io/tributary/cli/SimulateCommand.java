@@ -487,7 +487,7 @@ final class SimulateCommand extends Verb {
     } while (tried.size() > before);
     err()
         .printf(
-            "No job of %s is left to take: this process took %d, and others are at work on %d.%n",
+            "No job of %s is left to take: this process took %d, and others are at work on %d.%nA job that has ended is not run again, also with other options: delete its NAME.out for that.%n",
             study, tried.size(), busy);
     return Collections.max(exitCodes);
   }

@@ -88,6 +88,8 @@ class LeftHomeTest {
         .contains("job job: completed, round 2 of 2")
         .contains("in " + CoordinatorHome.job(home, "job").models());
     assertThat(ask("job", "status")).contains("job job: completed");
+    assertThat(ask("job", "status", "job")).contains("job job: completed");
+    assertThat(ask("job", "show", "job.0badcafe")).contains("job job: completed");
     String clone = ask("job", "clone", "job", "--name", "second", "--from-head", "--print");
     assertThat(JobSpec.fromYaml(clone).name()).isEqualTo("second");
     assertThat(clone).contains("initial-weights");

@@ -57,10 +57,11 @@ final class JobViews {
     return state.name().toLowerCase(Locale.ROOT);
   }
 
-  /** The job of that name; fails when there is none. */
+  /** The job of that name, or of that run's id, as logs print it; fails when there is none. */
   JobRow named(String name) {
     return ledger
         .jobNamed(name)
+        .or(() -> ledger.job(name))
         .orElseThrow(
             () ->
                 new UserErrorException(

@@ -39,8 +39,7 @@ public final class DataFiles {
     Objects.requireNonNull(path, "path");
     if (!Files.exists(path)) {
       throw new UserErrorException(
-          Kind.FAILED,
-          "data path " + path + " does not exist: name a directory of text files, or a file");
+          Kind.FAILED, "data path " + path + " does not exist: name a file or a directory");
     }
     if (!Files.isDirectory(path) && !Files.isRegularFile(path)) {
       // Reading a pipe or a device could wait for ever.
@@ -48,8 +47,7 @@ public final class DataFiles {
           Kind.FAILED,
           "data path "
               + path
-              + " is neither a directory nor a regular file: name a directory of text files, or a"
-              + " file");
+              + " is neither a directory nor a regular file: name a file or a directory");
     }
     return Files.isDirectory(path) ? below(path, limits) : List.of(path);
   }

@@ -107,8 +107,7 @@ public record DataSource(
   @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
   public DataSource {
     if (path == null || path.isBlank()) {
-      throw new IllegalArgumentException(
-          "data.path is missing: name a directory of text files, or a file");
+      throw new IllegalArgumentException("data.path is missing: name a file or a directory");
     }
     if (text != null) {
       text = List.copyOf(text);

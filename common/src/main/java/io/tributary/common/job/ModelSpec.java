@@ -198,6 +198,9 @@ public record ModelSpec(
   /** The model of a job with this data, whose columns are part of a model of tables. */
   ModelConfig config(DataRules data) {
     if (!readsTables()) {
+      if (preset != null) {
+        var unusedKnown = ModelPresets.config(preset); // a misspelt one is no fault of the data
+      }
       Checks.absent(
           data.image() != null ? "data.image" : "data.features",
           data.features() == null ? null : "stated",

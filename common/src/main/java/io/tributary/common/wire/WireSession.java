@@ -178,7 +178,10 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     if (message.getMessageCase() == Envelope.MessageCase.REFUSAL) {
       Refusal refusal = message.getRefusal();
       endCode = refusal.getCode();
-      end("the peer refused: " + refusal(refusal.getCode(), refusal.getReason()));
+      end(
+          endCode == RefusalCode.REFUSAL_CODE_SHUTTING_DOWN
+              ? "the peer has left: " + OneLine.of(refusal.getReason())
+              : "the peer refused: " + refusal(endCode, refusal.getReason()));
       return;
     }
     if (state == State.GREETING) {

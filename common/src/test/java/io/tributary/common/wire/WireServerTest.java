@@ -305,8 +305,7 @@ class WireServerTest {
     connect("north", site);
     listener("north").awaitOpened();
     server.close();
-    assertThat(site.awaitClosed())
-        .isEqualTo("the peer refused: SHUTTING_DOWN: the coordinator shuts down");
+    assertThat(site.awaitClosed()).isEqualTo("the peer has left: the coordinator shuts down");
     assertThat(listener("north").closed).isDone();
     assertThat(listener("north").closings).hasValue(1);
   }

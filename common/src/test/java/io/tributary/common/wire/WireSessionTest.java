@@ -287,8 +287,7 @@ class WireSessionTest extends SessionOnTestClock {
                     .setCode(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN)
                     .setReason("bye\nFAKE LOG LINE"))
             .build());
-    assertThat(listener.closed)
-        .isCompletedWithValue("the peer refused: SHUTTING_DOWN: bye FAKE LOG LINE");
+    assertThat(listener.closed).isCompletedWithValue("the peer has left: bye FAKE LOG LINE");
     assertThat(sent()).isEmpty();
   }
 

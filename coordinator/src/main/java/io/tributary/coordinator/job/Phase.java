@@ -11,6 +11,7 @@ import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.coordinator.round.EvaluationEvent;
 import io.tributary.coordinator.round.PhaseState;
 import io.tributary.coordinator.round.RoundEvent;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import org.slf4j.Logger;
@@ -102,7 +103,18 @@ abstract class Phase {
 
   /** The watch over progress finds tasks of this phase that have stalled, from now on. */
   final void watchProgress() {
-    context.progress().begin(pauses -> happened(new RoundEvent.Stalled(context.now(), pauses)));
+    context.progress().begin(this::stalled);
+  }
+
+  private void stalled(Map<SiteName, Long> pausesMillis) {
+    pausesMillis.forEach(
+        (site, millis) ->
+            LOG.warn(
+                "job={} site={} made no progress for {} ms: its task is given up",
+                context.runId(),
+                site,
+                millis));
+    happened(new RoundEvent.Stalled(context.now(), pausesMillis));
   }
 
   /** The site takes the task or declines it. */

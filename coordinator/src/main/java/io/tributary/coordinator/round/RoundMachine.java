@@ -381,7 +381,7 @@ public final class RoundMachine {
     } else if (tasks.working() == 0) {
       closing = "no selected site was still working";
     } else if (tasks.waitedFor() == 0 && durable >= plan.quorum()) {
-      closing = "only sites were still working that are selected last";
+      closing = "the round stopped waiting for sites that had stalled,";
     } else {
       return new Collecting(roster, startedMillis, tasks);
     }

@@ -194,12 +194,11 @@ public final class SparkCluster implements Cluster {
       while (first.getCause() != null) {
         first = first.getCause();
       }
-      throw new IOException(
-          "Spark at "
-              + address()
-              + " failed: "
-              + String.valueOf(first.getMessage()).lines().findFirst().orElse(""),
-          e);
+      String why = String.valueOf(first.getMessage()).lines().findFirst().orElse("");
+      if (why.contains("stopped SparkContext") || why.contains("SparkContext was shut down")) {
+        why = "it has stopped, because no master answers or this process was interrupted";
+      }
+      throw new IOException("Spark at " + address() + " failed: " + why, e);
     }
   }
 
