@@ -45,10 +45,8 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -93,7 +91,6 @@ public final class Simulation {
   private Optional<ClusterDriver> driver = Optional.empty();
   private final long startNanos = System.nanoTime();
   private final List<RoundLine> lines = new ArrayList<>();
-  private final Set<String> recorded = new HashSet<>(); // attempts that have a line
   private final BestRound best;
   private long lineNanos = startNanos;
   private long lineTrainingNanos;
@@ -179,10 +176,7 @@ public final class Simulation {
           sites.values().stream().mapToInt(SimulatedData.Site::size).min().orElse(0),
           sites.values().stream().mapToInt(SimulatedData.Site::size).max().orElse(0),
           plans.values().stream().mapToLong(LocalPlan::steps).sum() * job.passes());
-      for (RoundLine line : lines) {
-        recorded.add(line.round() + "." + line.attempt());
-        audience.round(line);
-      }
+      lines.forEach(audience::round);
       if (known.isPresent() && known.get().state().isEnded()) {
         JobRow run = known.get();
         String outcome = run.state().name().toLowerCase(java.util.Locale.ROOT);
@@ -347,9 +341,6 @@ public final class Simulation {
     long training = driver.map(ClusterDriver::trainingNanos).orElseGet(workers::trainingNanos);
     try {
       RoundRecord record = Json.MAPPER.readValue(json, RoundRecord.class);
-      if (!recorded.add(record.round() + "." + record.attempt())) {
-        return; // told again: the first record of an attempt stands
-      }
       RoundLine line =
           RoundLine.of(record, (now - lineNanos) / NANOS, (training - lineTrainingNanos) / NANOS);
       tables.add(record, line);
