@@ -23,9 +23,12 @@ import picocli.CommandLine.Option;
 /** {@code tributary audit}: who did what, at a site or at the coordinator. */
 @Command(
     name = "audit",
-    description = "Show and verify who did what, at a site or at the coordinator.",
-    subcommands = {AuditCommand.Show.class, AuditCommand.Verify.class})
+    description = "Show and verify who did what, at a site or at the coordinator.")
 final class AuditCommand extends Noun {
+  AuditCommand() {
+    super(Show.class, Verify.class);
+  }
+
   abstract static class Question extends CoordinatorQuestion {
     @Option(
         names = "--certs",

@@ -46,17 +46,19 @@ import picocli.CommandLine.Option;
 /** {@code tributary certs}: a federation's own certificates, from the root to a revocation. */
 @Command(
     name = "certs",
-    description = "Make a federation's certificates; invite, list and revoke its sites.",
-    subcommands = {
-      CertsCommand.Init.class,
-      CertsCommand.Invite.class,
-      CertsCommand.ListAll.class,
-      CertsCommand.Revoke.class,
-      CertsCommand.Request.class,
-      CertsCommand.Sign.class,
-      CertsCommand.Issue.class
-    })
+    description = "Make a federation's certificates; invite, list and revoke its sites.")
 final class CertsCommand extends Noun {
+  CertsCommand() {
+    super(
+        Init.class,
+        Invite.class,
+        ListAll.class,
+        Revoke.class,
+        Request.class,
+        Sign.class,
+        Issue.class);
+  }
+
   private static final int USUAL_DAYS = (int) Validity.DEFAULT.leaf().toDays();
 
   /** Works with the authority of a directory. */

@@ -37,20 +37,22 @@ import picocli.CommandLine.Parameters;
 /** {@code tributary client}: one site. */
 @Command(
     name = "client",
-    description = "Join a federation, run a site, see what would leave it, approve jobs.",
-    subcommands = {
-      JoinCommand.class,
-      ClientCommand.Start.class,
-      PageCommand.OfClient.class,
-      ClientCommand.ListJobs.class,
-      ClientCommand.Explain.class,
-      ClientCommand.Approve.class,
-      ClientCommand.Refuse.class,
-      ClientCommand.Data.class,
-      PrivacyCommand.Budget.class,
-      ReceiptsCommand.class
-    })
+    description = "Join a federation, run a site, see what would leave it, approve jobs.")
 final class ClientCommand extends Noun {
+  ClientCommand() {
+    super(
+        JoinCommand.class,
+        Start.class,
+        PageCommand.OfClient.class,
+        ListJobs.class,
+        Explain.class,
+        Approve.class,
+        Refuse.class,
+        Data.class,
+        PrivacyCommand.Budget.class,
+        ReceiptsCommand.class);
+  }
+
   /** What every question about one site has in common. */
   abstract static class Question extends Verb {
     @Mixin Output output;

@@ -23,11 +23,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code tributary coordinator}: the server. */
-@Command(
-    name = "coordinator",
-    description = "Run the coordinator.",
-    subcommands = {CoordinatorCommand.Start.class, PageCommand.OfCoordinator.class})
+@Command(name = "coordinator", description = "Run the coordinator.")
 final class CoordinatorCommand extends Noun {
+  CoordinatorCommand() {
+    super(Start.class, PageCommand.OfCoordinator.class);
+  }
+
   /** {@code coordinator start}. */
   @Command(
       name = "start",

@@ -12,11 +12,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tributary demo}: the whole thing on one machine. */
-@Command(
-    name = "demo",
-    description = "See a federation learn on this machine.",
-    subcommands = {DemoCommand.Hearts.class, DemoCommand.Shakespeare.class, DemoCommand.Spam.class})
+@Command(name = "demo", description = "See a federation learn on this machine.")
 final class DemoCommand extends Noun {
+  DemoCommand() {
+    super(Hearts.class, Shakespeare.class, Spam.class);
+  }
+
   private static final String EPSILON =
       "In place of the demo, show what differential privacy costs: simulate the job with this"
           + " epsilon, with 1, 3 and 8, and without noise.";

@@ -27,23 +27,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tributary job}: asks a coordinator about its jobs. */
-@Command(
-    name = "job",
-    description = "Submit jobs to a coordinator, and see and steer them.",
-    subcommands = {
-      JobCommand.New.class,
-      JobCommand.Check.class,
-      JobCommand.Submit.class,
-      JobCommand.ListAll.class,
-      JobCommand.Show.class,
-      JobCommand.Report.class,
-      JobCommand.Clone.class,
-      JobCommand.Pause.class,
-      JobCommand.Resume.class,
-      JobCommand.Stop.class,
-      JobCommand.Status.class
-    })
+@Command(name = "job", description = "Submit jobs to a coordinator, and see and steer them.")
 final class JobCommand extends Noun {
+  JobCommand() {
+    super(
+        New.class,
+        Check.class,
+        Submit.class,
+        ListAll.class,
+        Show.class,
+        Report.class,
+        Clone.class,
+        Pause.class,
+        Resume.class,
+        Stop.class,
+        Status.class);
+  }
+
   /** Asks about jobs, and prints the answer for whom it is. */
   abstract static class Question extends CoordinatorQuestion {
 

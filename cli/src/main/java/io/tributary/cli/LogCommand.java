@@ -27,16 +27,12 @@ import picocli.CommandLine.Option;
  * {@code tributary log}: what the coordinator has signed about a run's rounds. Every verb reads
  * only, needs no connection, and may be used while the coordinator runs.
  */
-@Command(
-    name = "log",
-    description = "Check and read the signed transparency log of a run.",
-    subcommands = {
-      LogCommand.Verify.class,
-      LogCommand.Show.class,
-      LogCommand.Export.class,
-      LogReplayCommand.class
-    })
+@Command(name = "log", description = "Check and read the signed transparency log of a run.")
 final class LogCommand extends Noun {
+  LogCommand() {
+    super(Verify.class, Show.class, Export.class, LogReplayCommand.class);
+  }
+
   /** {@code log verify}. */
   @Command(
       name = "verify",

@@ -14,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * The {@code tributary} command: the one thing a user installs.
@@ -103,17 +104,45 @@ public final class Main {
     return UserErrorException.Kind.FAILED.exitCode();
   }
 
-  /**
-   * Makes the command for these words. If the first one is a noun, the others are left out: to read
-   * all commands takes longer than most of them take to run.
-   */
+  /** Makes the command for these words; without words, with all nouns and verbs. */
   public static CommandLine commandLine(String... arguments) {
     CommandLine commandLine = new CommandLine(new Main());
     boolean known = arguments.length > 0 && NOUNS.contains(arguments[0]);
-    for (String noun : known ? List.of(arguments[0]) : NOUNS) {
-      commandLine.addSubcommand(command(noun));
-    }
+    add(
+        commandLine,
+        (known ? List.of(arguments[0]) : NOUNS).stream().<Class<?>>map(Main::command).toList(),
+        List.of(arguments));
     return explaining(commandLine);
+  }
+
+  /**
+   * Adds no more than the words need: to read all options takes longer than most commands run. If
+   * the first word names a command, the others are left out. A help text needs only their names and
+   * descriptions.
+   */
+  private static void add(CommandLine parent, List<Class<?>> commands, List<String> words) {
+    String word = words.isEmpty() ? "" : words.get(0);
+    boolean named = commands.stream().anyMatch(type -> about(type).name().equals(word));
+    for (Class<?> type : commands) {
+      if (words.size() == 1 && List.of("-h", "--help", "-V", "--version").contains(word)) {
+        CommandSpec entry = CommandSpec.create().name(about(type).name());
+        entry.usageMessage().description(about(type).description());
+        parent.addSubcommand(entry);
+      } else if (!named || about(type).name().equals(word)) {
+        CommandLine command = new CommandLine(type);
+        if (Noun.class.isAssignableFrom(type)) {
+          add(
+              command,
+              command.<Noun>getCommand().verbs,
+              named ? words.subList(1, words.size()) : List.of());
+        }
+        parent.addSubcommand(command);
+      }
+    }
+  }
+
+  private static Command about(Class<?> command) {
+    return command.getAnnotation(Command.class);
   }
 
   /** Lets a command say in one line what went wrong. */
@@ -124,25 +153,25 @@ public final class Main {
         .setCaseInsensitiveEnumValuesAllowed(true);
   }
 
-  private static Object command(String noun) {
+  private static Class<?> command(String noun) {
     return switch (noun) {
-      case "certs" -> new CertsCommand();
-      case "coordinator" -> new CoordinatorCommand();
-      case "client" -> new ClientCommand();
-      case "job" -> new JobCommand();
-      case "site" -> new SiteCommand();
-      case "log" -> new LogCommand();
-      case "audit" -> new AuditCommand();
-      case "privacy" -> new PrivacyCommand();
-      case "predict" -> new PredictCommand();
-      case "generate" -> new GenerateCommand();
-      case "model" -> new ModelCommand();
-      case "demo" -> new DemoCommand();
-      case "simulate" -> new SimulateCommand();
-      case "sweep" -> new SweepCommand();
-      case "reproduce" -> new ReproduceCommand();
-      case "doctor" -> new DoctorCommand();
-      case "prepare" -> new PrepareCommand();
+      case "certs" -> CertsCommand.class;
+      case "coordinator" -> CoordinatorCommand.class;
+      case "client" -> ClientCommand.class;
+      case "job" -> JobCommand.class;
+      case "site" -> SiteCommand.class;
+      case "log" -> LogCommand.class;
+      case "audit" -> AuditCommand.class;
+      case "privacy" -> PrivacyCommand.class;
+      case "predict" -> PredictCommand.class;
+      case "generate" -> GenerateCommand.class;
+      case "model" -> ModelCommand.class;
+      case "demo" -> DemoCommand.class;
+      case "simulate" -> SimulateCommand.class;
+      case "sweep" -> SweepCommand.class;
+      case "reproduce" -> ReproduceCommand.class;
+      case "doctor" -> DoctorCommand.class;
+      case "prepare" -> PrepareCommand.class;
       default -> throw new IllegalArgumentException(noun + " is no command");
     };
   }

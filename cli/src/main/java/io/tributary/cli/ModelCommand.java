@@ -14,18 +14,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tributary model}: models as they lie on disk. No verb of it needs a connection. */
-@Command(
-    name = "model",
-    description = "Import, export, inspect and compare models.",
-    subcommands = {
-      ModelImportCommand.class,
-      ModelDescribeCommand.class,
-      ModelExportCommand.class,
-      ModelCommand.Show.class,
-      ModelCommand.Diff.class,
-      ModelCommand.Merge.class
-    })
+@Command(name = "model", description = "Import, export, inspect and compare models.")
 final class ModelCommand extends Noun {
+  ModelCommand() {
+    super(
+        ModelImportCommand.class,
+        ModelDescribeCommand.class,
+        ModelExportCommand.class,
+        Show.class,
+        Diff.class,
+        Merge.class);
+  }
+
   /** What every question about a model directory has in common. */
   abstract static class Question extends Verb {
     @Mixin Output output;

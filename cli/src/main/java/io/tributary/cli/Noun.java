@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -9,6 +10,13 @@ import picocli.CommandLine.Spec;
 @Command(mixinStandardHelpOptions = true, versionProvider = Version.class)
 public abstract class Noun implements Runnable {
   @Spec private CommandSpec spec;
+
+  /** In the order of the help text. Picocli would read all that an annotation names. */
+  final List<Class<?>> verbs;
+
+  protected Noun(Class<?>... verbs) {
+    this.verbs = List.of(verbs);
+  }
 
   @Override
   public final void run() {

@@ -25,9 +25,12 @@ import picocli.CommandLine.Option;
 /** {@code tributary privacy}, and {@code client budget}: the accountant at hand. */
 @Command(
     name = "privacy",
-    description = "Plan epsilon and noise, attack simulated jobs, audit the noise.",
-    subcommands = {PrivacyCommand.Plan.class, AttackCommand.class, PrivacyCommand.Audit.class})
+    description = "Plan epsilon and noise, attack simulated jobs, audit the noise.")
 final class PrivacyCommand extends Noun {
+  PrivacyCommand() {
+    super(Plan.class, AttackCommand.class, Audit.class);
+  }
+
   /** Steps with noise, as options. */
   static final class Steps {
     @Option(names = "--rate", description = "Probability with which a step draws each record.")

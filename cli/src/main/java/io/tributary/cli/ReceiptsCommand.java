@@ -14,9 +14,12 @@ import picocli.CommandLine.Command;
 /** {@code tributary client receipts}: what the coordinator has signed for this site's updates. */
 @Command(
     name = "receipts",
-    description = "List and verify the receipts that the coordinator gave this site.",
-    subcommands = {ReceiptsCommand.Verify.class, ReceiptsCommand.ListAll.class})
+    description = "List and verify the receipts that the coordinator gave this site.")
 final class ReceiptsCommand extends Noun {
+  ReceiptsCommand() {
+    super(Verify.class, ListAll.class);
+  }
+
   private static final int CONTRADICTED = 3;
 
   /** What {@code --output json} prints. */

@@ -21,11 +21,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code tributary site}: who may take part, whether a coordinator runs on this machine or not. */
-@Command(
-    name = "site",
-    description = "See the sites of a coordinator, eject and readmit them.",
-    subcommands = {SiteCommand.ListAll.class, SiteCommand.Eject.class, SiteCommand.Readmit.class})
+@Command(name = "site", description = "See the sites of a coordinator, eject and readmit them.")
 final class SiteCommand extends Noun {
+  SiteCommand() {
+    super(ListAll.class, Eject.class, Readmit.class);
+  }
+
   /** Asks about sites, or changes who may take part. */
   abstract static class Question extends CoordinatorQuestion {
     /** Asks the coordinator that runs, or else does it in its home. */
