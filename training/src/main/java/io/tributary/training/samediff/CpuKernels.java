@@ -1,10 +1,18 @@
 package io.tributary.training.samediff;
 
+import io.tributary.common.model.NormRules;
 import io.tributary.training.engine.ComputeThreads;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.nio.FloatBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.DoubleUnaryOperator;
+import java.util.function.IntConsumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.bytedeco.javacpp.FloatPointer;
 import org.nd4j.autodiff.samediff.SDVariable;
 import org.nd4j.linalg.api.buffer.DataType;
@@ -13,9 +21,10 @@ import org.nd4j.linalg.api.ops.DynamicCustomOp;
 import org.nd4j.linalg.factory.Nd4j;
 
 /**
- * Three operations in one pass over memory each, for floats on a CPU: GELU, which libnd4j needs
- * twenty passes for, and permutations of heads and the softmax's derivative, which it does value by
- * value. Everywhere else the graph's own operations serve. No bit depends on the number of threads.
+ * Faster operations for floats on a CPU: GELU and norms, which libnd4j needs twenty passes over
+ * memory for; permutations of heads and the softmax's derivative, which it does value by value; and
+ * attention's products. Everywhere else the graph's own operations serve. No bit depends on the
+ * number of threads.
  */
 final class CpuKernels {
   /** Values that a thread holds in its cache at once. */
@@ -60,16 +69,120 @@ final class CpuKernels {
   }
 
   /** What does a native operation's work faster, if anything. */
-  static Optional<Runnable> inPlaceOf(DynamicCustomOp op, List<INDArray> inputs, INDArray output) {
+  static Optional<Runnable> inPlaceOf(
+      DynamicCustomOp op, List<INDArray> inputs, List<INDArray> outputs) {
+    if (!Stream.concat(inputs.stream(), outputs.stream()).allMatch(CpuKernels::isPlain)) {
+      return Optional.empty();
+    }
     long[] axes = op.iArgs();
-    int last = output.rank() - 1;
-    boolean movesRows =
-        op.opName().equals("permute")
-            && axes.length == last + 1
-            && axes[last] == last
-            && isPlain(inputs.get(0))
-            && isPlain(output);
-    return movesRows ? Optional.of(permutation(inputs.get(0), axes, output)) : Optional.empty();
+    int last = outputs.get(0).rank() - 1;
+    if (op.opName().equals("permute") && axes.length == last + 1 && axes[last] == last) {
+      return Optional.of(permutation(inputs.get(0), axes, outputs.get(0)));
+    }
+    return op.opName().startsWith("matmul") ? Products.of(op, inputs, outputs) : Optional.empty();
+  }
+
+  /**
+   * Attention's products of many small matrices, by OpenBLAS. For each matrix, libnd4j takes
+   * several times as long to prepare that call as the call takes.
+   */
+  private static final class Products {
+    private static final int ROW_MAJOR = 101;
+    private static final int AS_IT_IS = 111;
+    private static final int TRANSPOSED = 112;
+
+    /** Found by its name: a build for CUDA has no OpenBLAS, and never comes here. */
+    private static final MethodHandle SGEMM = sgemm();
+
+    private static MethodHandle sgemm() {
+      try {
+        return MethodHandles.publicLookup()
+            .findStatic(
+                Class.forName("org.bytedeco.openblas.global.openblas_nolapack"),
+                "cblas_sgemm",
+                MethodType.fromMethodDescriptorString(
+                    "(IIIIIIF*I*IF*I)V".replace("*", FloatPointer.class.descriptorString()),
+                    FloatPointer.class.getClassLoader()));
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException("ND4J's backend for a CPU came without OpenBLAS", e);
+      }
+    }
+
+    /** For A·B or A·Bᵀ of equal stacks (B, H, …), and for the gradients of both factors. */
+    static Optional<Runnable> of(DynamicCustomOp op, List<INDArray> in, List<INDArray> out) {
+      INDArray a = in.get(0);
+      INDArray b = in.get(1);
+      long[] transposed = Arrays.copyOf(op.iArgs(), 3); // A, B, and the result
+      if (a.rank() != 4
+          || b.rank() != 4
+          || a.size(0) != b.size(0)
+          || a.size(1) != b.size(1)
+          || transposed[0] != 0
+          || transposed[2] != 0
+          || (op.numTArguments() > 0 && !Arrays.equals(op.tArgs(), new double[] {1, 0}))) {
+        return Optional.empty();
+      }
+      boolean turned = transposed[1] != 0;
+      List<IntConsumer> products =
+          in.size() == 2
+              ? List.of(product(a, false, b, turned, out.get(0)))
+              : List.of(
+                  product(in.get(2), false, b, !turned, out.get(0)),
+                  turned
+                      ? product(in.get(2), true, a, false, out.get(1))
+                      : product(a, true, in.get(2), false, out.get(1)));
+      int matrices = (int) (a.size(0) * a.size(1));
+      return Optional.of(
+          () ->
+              split(
+                  matrices,
+                  (int) (a.length() / matrices),
+                  (from, to) -> {
+                    for (int matrix = from; matrix < to; matrix++) {
+                      for (IntConsumer product : products) {
+                        product.accept(matrix);
+                      }
+                    }
+                  }));
+    }
+
+    private static IntConsumer product(
+        INDArray a, boolean turnA, INDArray b, boolean turnB, INDArray c) {
+      FloatPointer[] as = matrices(a);
+      FloatPointer[] bs = matrices(b);
+      FloatPointer[] cs = matrices(c);
+      int rows = (int) c.size(2);
+      int columns = (int) c.size(3);
+      int inner = (int) a.size(turnA ? 2 : 3);
+      return i -> {
+        try {
+          SGEMM.invokeExact(
+              ROW_MAJOR,
+              turnA ? TRANSPOSED : AS_IT_IS,
+              turnB ? TRANSPOSED : AS_IT_IS,
+              rows,
+              columns,
+              inner,
+              1f,
+              as[i],
+              turnA ? rows : inner,
+              bs[i],
+              turnB ? inner : columns,
+              0f,
+              cs[i],
+              columns);
+        } catch (Throwable e) {
+          throw new IllegalStateException("OpenBLAS cannot multiply", e);
+        }
+      };
+    }
+
+    private static FloatPointer[] matrices(INDArray stack) {
+      long each = stack.size(2) * stack.size(3);
+      return LongStream.range(0, stack.length() / each)
+          .mapToObj(i -> new FloatPointer(stack.data().pointer()).position(i * each))
+          .toArray(FloatPointer[]::new);
+    }
   }
 
   /** A permutation that leaves the last axis where it is: whole rows move. */
@@ -95,6 +208,87 @@ final class CpuKernels {
                 out.put(row * width, in, sources[row], width);
               }
             });
+  }
+
+  /**
+   * Four sums side by side: Java keeps the order of one, so each addition would wait for the last.
+   */
+  private static float dot(float[] a, float[] b) {
+    float first = 0;
+    float second = 0;
+    float third = 0;
+    float fourth = 0;
+    int i = 0;
+    for (; i < a.length - 3; i += 4) {
+      first += a[i] * b[i];
+      second += a[i + 1] * b[i + 1];
+      third += a[i + 2] * b[i + 2];
+      fourth += a[i + 3] * b[i + 3];
+    }
+    for (; i < a.length; i++) {
+      first += a[i] * b[i];
+    }
+    return (first + second) + (third + fourth);
+  }
+
+  /**
+   * LayerNorm or RMSNorm of each row, before gain and bias: y = r · c, where c is the row less its
+   * mean, and r = 1 / √(mean(c²) + ε). With y's gradient g as second input it gives the gradient by
+   * the row, r · (g − mean(g) − y · mean(g·y)). RMSNorm subtracts neither mean of a row.
+   */
+  static final class Norm extends HostOp {
+    private final NormRules rules;
+
+    Norm(NormRules rules, SDVariable... inputs) {
+      super(inputs);
+      this.rules = rules;
+    }
+
+    @Override
+    public List<SDVariable> doDiff(List<SDVariable> gradients) {
+      return List.of(new Norm(rules, arg(0), gradients.get(0)).outputVariable());
+    }
+
+    @Override
+    void run(List<INDArray> inputs, List<INDArray> outputs) {
+      FloatBuffer xs = buffer(inputs.get(0));
+      FloatBuffer gs = inputs.size() > 1 ? buffer(inputs.get(1)) : null;
+      FloatBuffer out = buffer(outputs.get(0));
+      int width = (int) outputs.get(0).size(-1);
+      float[] average = new float[width];
+      Arrays.fill(average, 1f / width);
+      boolean centered = rules.kind() == NormRules.Kind.LAYER_NORM;
+      split(
+          out.capacity() / width,
+          width,
+          (from, to) -> {
+            float[] x = new float[width];
+            float[] g = new float[width];
+            for (int row = from; row < to; row++) {
+              xs.get(row * width, x);
+              shiftAndScale(x, centered ? dot(x, average) : 0, 1);
+              float r = (float) (1 / Math.sqrt(dot(x, x) / width + rules.epsilon()));
+              shiftAndScale(x, 0, r);
+              if (gs != null) {
+                gs.get(row * width, g);
+                slope(x, g, centered ? dot(g, average) : 0, dot(g, x) / width, r);
+              }
+              out.put(row * width, x);
+            }
+          });
+    }
+
+    private static void shiftAndScale(float[] x, float mean, float scale) {
+      for (int i = 0; i < x.length; i++) {
+        x[i] = (x[i] - mean) * scale;
+      }
+    }
+
+    private static void slope(float[] y, float[] g, float mean, float along, float r) {
+      for (int i = 0; i < y.length; i++) {
+        y[i] = r * (g[i] - mean - y[i] * along);
+      }
+    }
   }
 
   /**
@@ -127,10 +321,7 @@ final class CpuKernels {
     }
 
     private static void slope(float[] y, float[] g) {
-      float mean = 0;
-      for (int i = 0; i < y.length; i++) {
-        mean += y[i] * g[i];
-      }
+      float mean = dot(y, g);
       for (int i = 0; i < y.length; i++) {
         g[i] = y[i] * (g[i] - mean);
       }
@@ -159,7 +350,7 @@ final class CpuKernels {
               return (1 - tanh * tanh) * FeedForwardLayers.GELU_SCALE * (1 + 3 * cubic) / 2;
             });
 
-    private final float[] gate = new float[2 * MIDDLE + 2];
+    private final float[] gate = new float[2 * MIDDLE];
     private final float[] slope = new float[gate.length];
 
     /** Integrates Φ's derivative, by Simpson's rule. */
@@ -210,32 +401,44 @@ final class CpuKernels {
             (from, to) -> {
               float[] x = new float[Math.min(PIECE, to - from)];
               float[] factor = new float[x.length];
-              float[] entries = new float[x.length];
+              float[] below = new float[x.length];
+              float[] above = new float[x.length];
               for (int at = from; at < to; at += PIECE) {
                 int n = Math.min(PIECE, to - at);
                 xs.get(at, x, 0, n);
                 factors.get(at, factor, 0, n);
-                multiply(table, x, entries, factor, n);
+                multiply(table, x, below, above, factor, n);
                 out.put(at, factor, 0, n);
               }
             });
       }
     }
 
-    /** Casts between float and int cost more than all the rest: adding 2^23 rounds without one. */
-    private static void multiply(float[] table, float[] x, float[] entries, float[] factor, int n) {
+    /**
+     * Casts between float and int cost more than all the rest: adding 2^23 rounds without one. The
+     * table is read in a loop of its own, so that Java computes the others with vectors.
+     */
+    private static void multiply(
+        float[] table, float[] x, float[] below, float[] above, float[] factor, int n) {
       for (int i = 0; i < n; i++) {
         x[i] = Math.max(-INSIDE, Math.min(INSIDE, x[i]));
       }
       for (int i = 0; i < n; i++) {
         float steps = x[i] * STEPS_A_UNIT;
         float entry = (steps - 0.5f) + (0x1p23f + MIDDLE);
-        entries[i] = entry;
+        below[i] = entry;
         x[i] = steps - (entry - (0x1p23f + MIDDLE));
       }
+      lookUp(table, below, 1, above, n);
+      lookUp(table, below, 0, below, n);
       for (int i = 0; i < n; i++) {
-        int below = Float.floatToRawIntBits(entries[i]) & (2 * MIDDLE - 1);
-        factor[i] *= table[below] + x[i] * (table[below + 1] - table[below]);
+        factor[i] *= below[i] + x[i] * (above[i] - below[i]);
+      }
+    }
+
+    private static void lookUp(float[] table, float[] entries, int next, float[] values, int n) {
+      for (int i = 0; i < n; i++) {
+        values[i] = table[(Float.floatToRawIntBits(entries[i]) + next) & (table.length - 1)];
       }
     }
   }

@@ -200,6 +200,18 @@ final class GraphParts implements AutoCloseable {
       float[] bias = rules.hasBias() ? valuesOf(ModelTensors.bias(name)) : new float[0];
       return new RowNorm(x, rules, valuesOf(ModelTensors.gain(name)), bias).outputVariable();
     }
+    SDVariable scaled =
+        TrainingOps.rowGain(
+            normalized(x, rules, width), parameter(ModelTensors.gain(name)), onesRow(rows));
+    return rules.hasBias()
+        ? TrainingOps.rowBias(scaled, parameter(ModelTensors.bias(name)), onesRow(rows))
+        : scaled;
+  }
+
+  private SDVariable normalized(SDVariable x, NormRules rules, int width) {
+    if (CpuKernels.serve(type)) {
+      return new CpuKernels.Norm(rules, x).outputVariable();
+    }
     SDVariable average = constant("average", () -> Nd4j.ones(type, width, 1).divi(width));
     SDVariable centered = x;
     if (rules.kind() == NormRules.Kind.LAYER_NORM) {
@@ -207,12 +219,7 @@ final class GraphParts implements AutoCloseable {
     }
     SDVariable square = TrainingOps.constantProduct(centered.mul(centered), average); // (N, 1)
     SDVariable inverse = TrainingOps.inverseRoot(square.add(rules.epsilon()));
-    SDVariable normal = TrainingOps.columnScale(centered, inverse, onesColumn(width));
-    SDVariable scaled =
-        TrainingOps.rowGain(normal, parameter(ModelTensors.gain(name)), onesRow(rows));
-    return rules.hasBias()
-        ? TrainingOps.rowBias(scaled, parameter(ModelTensors.bias(name)), onesRow(rows))
-        : scaled;
+    return TrainingOps.columnScale(centered, inverse, onesColumn(width));
   }
 
   private float[] valuesOf(String name) {

@@ -1,6 +1,5 @@
 package io.tributary.training.samediff;
 
-import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.samediff.InferenceOps.OverwriteRows;
 import io.tributary.training.samediff.InferenceOps.View;
 import io.tributary.training.samediff.TrainingOps.FixedReshape;
@@ -23,8 +22,6 @@ import org.nd4j.linalg.api.ops.Op;
 import org.nd4j.linalg.api.ops.OpContext;
 import org.nd4j.linalg.api.shape.LongShapeDescriptor;
 import org.nd4j.linalg.factory.Nd4j;
-import org.nd4j.linalg.indexing.INDArrayIndex;
-import org.nd4j.linalg.indexing.NDArrayIndex;
 
 /**
  * A SameDiff graph of fixed shapes, laid out once and then run as a plain list of native calls.
@@ -193,48 +190,8 @@ public final class GraphPlan implements AutoCloseable {
       outputs.add(output(names.get(i), shape.dataType(), shape.getShape(), targets));
     }
     context.setOutputArrays(outputs);
-    int parts = Math.min(ComputeThreads.count(), batchOfProducts(op, inputs));
-    if (parts > 1) {
-      List<OpContext> split = new ArrayList<>();
-      for (int part = 0; part < parts; part++) {
-        split.add(partOf(op, inputs, outputs, part, parts));
-      }
-      return () ->
-          ComputeThreads.split(
-              0, parts, (from, to) -> split.subList(from, to).forEach(each -> exec(op, each)));
-    }
-    return CpuKernels.inPlaceOf(op, inputs, outputs.get(0)).orElse(() -> exec(op, context));
-  }
-
-  private static void exec(DynamicCustomOp op, OpContext context) {
-    Nd4j.getExecutioner().exec(op, context);
-  }
-
-  /**
-   * Number of sequences in attention's products, which libnd4j takes one after the other on one
-   * thread; 1 for all other ops.
-   */
-  private static int batchOfProducts(DynamicCustomOp op, List<INDArray> inputs) {
-    boolean products =
-        op.opName().startsWith("matmul")
-            && inputs.stream()
-                .allMatch(each -> each.rank() == 4 && each.size(0) == inputs.get(0).size(0));
-    return products ? (int) inputs.get(0).size(0) : 1;
-  }
-
-  /** The same op on one part of the sequences. */
-  private OpContext partOf(
-      DynamicCustomOp op, List<INDArray> inputs, List<INDArray> outputs, int part, int parts) {
-    OpContext context = Nd4j.getExecutioner().buildContext();
-    contexts.add(context);
-    long sequences = inputs.get(0).size(0);
-    INDArrayIndex taken =
-        NDArrayIndex.interval(sequences * part / parts, sequences * (part + 1) / parts);
-    context.setInputArrays(inputs.stream().map(each -> each.get(taken)).toList());
-    context.setOutputArrays(outputs.stream().map(each -> each.get(taken)).toList());
-    context.setIArguments(op.iArgs());
-    context.setTArguments(op.tArgs());
-    return context;
+    return CpuKernels.inPlaceOf(op, inputs, outputs)
+        .orElse(() -> Nd4j.getExecutioner().exec(op, context));
   }
 
   private Runnable layHost(

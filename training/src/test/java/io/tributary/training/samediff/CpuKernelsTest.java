@@ -1,7 +1,9 @@
 package io.tributary.training.samediff;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
+import io.tributary.common.model.NormRules;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.engine.ComputeThreads;
 import java.util.Arrays;
@@ -12,6 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.nd4j.autodiff.samediff.SDVariable;
 import org.nd4j.autodiff.samediff.SameDiff;
 import org.nd4j.linalg.api.buffer.DataType;
@@ -66,9 +70,19 @@ class CpuKernelsTest {
   void valuesAndGradientsAreThoseOfTheLibraryWithAnyNumberOfThreads() {
     UnaryOperator<SDVariable> shuffled =
         x -> TrainingOps.reshape(x.permute(2, 0, 1, 3), new long[] {67, 5, 3, 71}, SHAPE);
+    UnaryOperator<SDVariable> attention =
+        x -> {
+          SameDiff graph = x.getSameDiff();
+          SDVariable scores = graph.mmul(x.mul(0.02), x.add(1.0).mul(0.01), false, true, false);
+          return graph.mmul(TrainingOps.softmax(scores), x.mul(0.05), false, false, false);
+        };
     for (UnaryOperator<SDVariable> function :
         List.<UnaryOperator<SDVariable>>of(
-            TrainingOps::geluErf, FeedForwardLayers::gelu, TrainingOps::softmax, shuffled)) {
+            TrainingOps::geluErf,
+            FeedForwardLayers::gelu,
+            TrainingOps::softmax,
+            shuffled,
+            attention)) {
       ComputeThreads.use(1);
       double[] one = computed(DataType.FLOAT, function);
       double[] oracle = computed(DataType.DOUBLE, function);
@@ -81,5 +95,39 @@ class CpuKernelsTest {
       ComputeThreads.use(2);
       assertThat(Arrays.mismatch(computed(DataType.FLOAT, function), one)).isEqualTo(-1);
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aNormAndItsGradientAreThoseOfTheDefinitionWithAnyNumberOfThreads(NormRules.Kind kind) {
+    NormRules rules = new NormRules(kind, null, 0.1); // an epsilon that shows
+    UnaryOperator<SDVariable> norm = x -> new CpuKernels.Norm(rules, x).outputVariable();
+    double[] one = computed(DataType.FLOAT, norm);
+    double[] inputs = computed(DataType.FLOAT, x -> x.mul(1.0)); // x, and then g
+    int half = one.length / 2;
+    int width = (int) SHAPE[3];
+    for (int at = 0; at < half; at += 67 * width) {
+      double[] x = Arrays.copyOfRange(inputs, at, at + width);
+      double[] g = Arrays.copyOfRange(inputs, half + at, half + at + width);
+      for (int i = 0; i < width; i++) {
+        assertThat(one[at + i]).isCloseTo(normed(x, rules)[i], within(5e-7));
+        double slope = 0;
+        for (double step : new double[] {1e-4, -1e-4}) {
+          double[] moved = x.clone();
+          moved[i] += step;
+          double[] y = normed(moved, rules);
+          slope += IntStream.range(0, width).mapToDouble(k -> g[k] * y[k]).sum() / step / 2;
+        }
+        assertThat(one[half + at + i]).isCloseTo(slope, within(1e-7));
+      }
+    }
+    ComputeThreads.use(2);
+    assertThat(Arrays.mismatch(computed(DataType.FLOAT, norm), one)).isEqualTo(-1);
+  }
+
+  private static double[] normed(double[] x, NormRules rules) {
+    double mean = rules.kind() == NormRules.Kind.LAYER_NORM ? Arrays.stream(x).sum() / x.length : 0;
+    double square = Arrays.stream(x).map(v -> (v - mean) * (v - mean)).sum() / x.length;
+    return Arrays.stream(x).map(v -> (v - mean) / Math.sqrt(square + rules.epsilon())).toArray();
   }
 }
