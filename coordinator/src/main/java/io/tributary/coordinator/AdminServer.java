@@ -169,7 +169,11 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
   /** That of a job at rest is read from the ledger, so only once. */
   private JobStatus status(JobView job) {
     Function<JobView, JobStatus> ask = any -> PageServer.soon(jobs.show(job.job())).status();
-    return job.state().equals("running") ? ask.apply(job) : resting.computeIfAbsent(job, ask);
+    if (!job.state().equals("running")) {
+      return resting.computeIfAbsent(job, ask);
+    }
+    JobStatus first = PageServer.soon(jobs.status()); // from memory; most often the only job
+    return first.job().equals(job.job()) ? first : ask.apply(job);
   }
 
   @Override

@@ -80,15 +80,15 @@ final class JobViews {
         row.reason().isEmpty() ? null : row.reason(),
         head.map(ModelRow::round).orElse(0),
         row.spec().rounds(),
-        keptDigest(row),
+        keptDigest(row, head),
         head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
         row.submittedAt().toString());
   }
 
   /** Of the model that the job's directory describes; null if there is none. */
-  private String keptDigest(JobRow row) {
+  private String keptDigest(JobRow row, Optional<ModelRow> head) {
     if (row.state() != JobState.COMPLETED || row.spec().keep() != JobSpec.Keep.BEST) {
-      return ledger.head(row.runId()).map(ModelRow::digest).orElse(null);
+      return head.map(ModelRow::digest).orElse(null);
     }
     if (bestDigests.size() > MAX_LISTED) {
       bestDigests.clear();
@@ -179,7 +179,7 @@ final class JobViews {
         head.map(ModelRow::round).orElse(0),
         last == null ? null : records.get(0).heldOut().loss(),
         last == null ? null : last.loss(),
-        keptDigest(row),
+        keptDigest(row, head),
         head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
         0,
         0,

@@ -29,6 +29,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -48,7 +52,7 @@ class PageIT {
   private FederationHome home;
 
   /** Four sites that share the invented patients; a round takes about a second. */
-  private LocalFederation federation(int rounds) throws IOException {
+  private LocalFederation federation(Path place, int rounds, int steps) throws IOException {
     Path example = Path.of("../examples/patients");
     JobSpec job =
         JobSpec.fromYaml(
@@ -58,7 +62,9 @@ class PageIT {
                 .replaceFirst(
                     "local.*",
                     "local: {optimizer: sgd, learning-rate: 0.00004, batch-size: 64, steps:"
-                        + " 20000}"));
+                        + " "
+                        + steps
+                        + "}"));
     List<String> rows = Files.readAllLines(example.resolve("north.csv"));
     Map<String, FederationHome.SiteFiles> files = new TreeMap<>();
     for (int i = 0; i < 4; i++) {
@@ -71,7 +77,7 @@ class PageIT {
               Map.of("format", "csv"),
               null));
     }
-    home = FederationHome.createWith(directory, job, files, LoopbackPort.free(), Clock.systemUTC());
+    home = FederationHome.createWith(place, job, files, LoopbackPort.free(), Clock.systemUTC());
     Files.writeString(
         home.coordinatorConfig(),
         Files.readString(home.coordinatorConfig())
@@ -92,7 +98,7 @@ class PageIT {
   @Test
   void aFederationIsWatchedAndSteeredThroughKills() throws Exception {
     try (Browser browser = new Browser();
-        LocalFederation federation = federation(40)) {
+        LocalFederation federation = federation(directory, 40, 20_000)) {
       start(federation);
       browser.open(PageServer.address(home.coordinatorHome()));
       browser.await("Sign in");
@@ -299,54 +305,71 @@ class PageIT {
     }
   }
 
+  /**
+   * Two equal federations side by side, of which one is watched. A process also grows and compiles
+   * without viewers, and the machine's speed changes.
+   */
   @Test
   @Tag("measures")
+  @Timeout(1_200)
   void fiveViewersCostTheCoordinatorLittle() throws Exception {
-    try (LocalFederation federation = federation(10_000)) {
-      start(federation);
-      ManagedProcess coordinator = federation.process(LocalFederation.COORDINATOR);
-      Path process = Path.of("/proc/" + coordinator.pid());
-      HttpClient http = HttpClient.newHttpClient();
-      HttpRequest events =
-          HttpRequest.newBuilder(
-                  URI.create(PageServer.address(home.coordinatorHome()) + "v1/events"))
-              .header(
-                  "Authorization",
-                  "Bearer " + Files.readString(home.coordinatorHome().resolve("view-token")))
-              .build();
-      assertThat(coordinator.await(Duration.ofSeconds(45))).as("it warms up").isFalse();
-      long before = Long.parseLong(Files.readString(process.resolve("statm")).split(" ", -1)[1]);
-      double[] share = new double[2];
-      for (int turn = 0; turn < 20; turn++) { // by turns, after four with viewers
-        ProcessHandle handle = ProcessHandle.of(coordinator.pid()).orElseThrow();
-        Duration used = handle.info().totalCpuDuration().orElseThrow();
-        long began = System.nanoTime();
-        if (turn < 4 || turn % 2 == 1) {
-          Stream.generate(() -> http.sendAsync(events, HttpResponse.BodyHandlers.ofString()))
-              .limit(5)
-              .toList()
-              .forEach(seen -> assertThat(seen.join().body()).contains("running"));
-        } else {
-          assertThat(coordinator.await(Duration.ofSeconds(7))).isFalse();
+    ExecutorService viewers = Executors.newCachedThreadPool();
+    try (LocalFederation alone = federation(directory.resolve("alone"), 10_000, 8_000)) {
+      start(alone);
+      try (LocalFederation watched = federation(directory.resolve("watched"), 10_000, 8_000)) {
+        start(watched);
+        List<ManagedProcess> both =
+            Stream.of(alone, watched)
+                .map(each -> each.process(LocalFederation.COORDINATOR))
+                .toList();
+        assertThat(both.get(1).await(Duration.ofSeconds(30))).as("it starts").isFalse();
+        HttpClient http = HttpClient.newHttpClient();
+        HttpRequest events =
+            HttpRequest.newBuilder(
+                    URI.create(PageServer.address(home.coordinatorHome()) + "v1/events"))
+                .header(
+                    "Authorization",
+                    "Bearer " + Files.readString(home.coordinatorHome().resolve("view-token")))
+                .build();
+        Callable<Void> viewer =
+            () -> {
+              while (true) {
+                assertThat(http.send(events, HttpResponse.BodyHandlers.ofString()).body())
+                    .contains("running");
+              }
+            };
+        List<Future<Void>> viewing =
+            Stream.generate(() -> viewers.submit(viewer)).limit(5).toList();
+        assertThat(both.get(1).await(Duration.ofMinutes(6))).as("its code is compiled").isFalse();
+        List<Duration> used = both.stream().map(PageIT::computed).toList();
+        int round = watched.admin().status().round();
+        Duration time = Duration.ofMinutes(3);
+        assertThat(both.get(1).await(time)).isFalse();
+        double[] share = new double[2];
+        double[] megabytes = new double[2];
+        for (int i = 0; i < 2; i++) {
+          share[i] = 100.0 * computed(both.get(i)).minus(used.get(i)).toMillis() / time.toMillis();
+          String pages = Files.readString(Path.of("/proc/" + both.get(i).pid(), "statm"));
+          megabytes[i] = Long.parseLong(pages.split(" ", -1)[1]) * 4096 / 1e6;
         }
-        share[turn % 2] +=
-            turn < 4
-                ? 0
-                : 100.0
-                    * handle.info().totalCpuDuration().orElseThrow().minus(used).toNanos()
-                    / (System.nanoTime() - began)
-                    / 8;
+        System.out.printf(
+            "five viewers: %.2f %% of a core beside %.2f %% without; %.1f MB beside %.1f; %d rounds%n",
+            share[1],
+            share[0],
+            megabytes[1],
+            megabytes[0],
+            watched.admin().status().round() - round);
+        assertThat(viewing).noneMatch(Future::isDone);
+        assertThat(share[1] - share[0]).isLessThanOrEqualTo(1);
+        assertThat(megabytes[1] - megabytes[0]).isLessThanOrEqualTo(10);
       }
-      double grown =
-          (Long.parseLong(Files.readString(process.resolve("statm")).split(" ", -1)[1]) - before)
-              * 4096
-              / 1e6;
-      System.out.printf(
-          "five viewers: %.2f %% of a core beside %.2f %% without; memory + %.1f MB; %d rounds%n",
-          share[1], share[0], grown, federation.admin().status().round());
-      assertThat(share[1] - share[0]).isLessThanOrEqualTo(1);
-      assertThat(grown).isLessThanOrEqualTo(10);
+    } finally {
+      viewers.shutdownNow();
     }
+  }
+
+  private static Duration computed(ManagedProcess process) {
+    return ProcessHandle.of(process.pid()).orElseThrow().info().totalCpuDuration().orElseThrow();
   }
 
   private String run(Object... command) throws Exception {

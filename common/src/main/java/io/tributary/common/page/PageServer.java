@@ -514,9 +514,9 @@ public final class PageServer implements AutoCloseable {
     }
     List<byte[]> json = new ArrayList<>();
     for (Sheet.Section section : sections) {
-      int known = before.sections().indexOf(section);
-      json.add(
-          known < 0 ? Json.MAPPER.writeValueAsBytes(section.html()) : before.json().get(known));
+      int at = json.size();
+      boolean known = at < before.sections().size() && section.equals(before.sections().get(at));
+      json.add(known ? before.json().get(at) : Json.MAPPER.writeValueAsBytes(section.html()));
     }
     if (drawn.size() > MAX_VIEWERS) {
       drawn.clear();

@@ -9,7 +9,6 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.math.MathContext;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -81,7 +80,11 @@ public record Sheet(List<Section> sections) {
 
     /** A hash in groups of four, to be read aloud. */
     public static Cell hash(String hex) {
-      return of(hex.replaceAll("(.{4})(?!$)", "$1 "), Look.CODE);
+      StringBuilder groups = new StringBuilder(hex);
+      for (int at = 4; at < groups.length(); at += 5) {
+        groups.insert(at, ' ');
+      }
+      return of(groups, Look.CODE);
     }
 
     private void html(String tag, StringBuilder out) {
@@ -460,9 +463,14 @@ public record Sheet(List<Section> sections) {
 
   /** A number with four digits. */
   public static String number(double value) {
-    return Double.isFinite(value)
-        ? new BigDecimal(value, new MathContext(4)).stripTrailingZeros().toPlainString()
-        : "-";
+    if (!Double.isFinite(value)) {
+      return "-";
+    }
+    // Rounded first: a double's exact digits are many, and a live page has a hundred numbers.
+    int scale = (int) Math.min(300, 3 - Math.floor(Math.log10(Math.abs(value))));
+    return BigDecimal.valueOf(Math.round(value * Math.pow(10, scale)), scale)
+        .stripTrailingZeros()
+        .toPlainString();
   }
 
   /** A time for people. */

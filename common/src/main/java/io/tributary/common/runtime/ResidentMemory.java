@@ -1,9 +1,9 @@
 package io.tributary.common.runtime;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 
 /** How much memory this process holds, heap and native, as Linux counts it. */
 public final class ResidentMemory {
@@ -30,20 +30,18 @@ public final class ResidentMemory {
 
   private static long bytes(Path status, String name) {
     try {
-      return Files.isReadable(status) ? parse(Files.readAllLines(status), name) : 0;
+      return parse(Files.readString(status, StandardCharsets.ISO_8859_1), name);
     } catch (IOException e) {
       return 0;
     }
   }
 
   /** Reads a line such as {@code VmHWM: 1234 kB}. */
-  static long parse(List<String> status, String name) {
-    return status.stream()
-        .filter(line -> line.startsWith(name))
-        .map(line -> line.replaceAll("[^0-9]", ""))
-        .filter(digits -> !digits.isEmpty())
-        .mapToLong(digits -> Long.parseLong(digits) * 1024)
-        .findFirst()
-        .orElse(0);
+  static long parse(String status, String name) {
+    int from = status.indexOf(name);
+    int to = status.indexOf("kB", from);
+    return from < 0 || to < 0
+        ? 0
+        : 1024 * Long.parseLong(status.substring(from + name.length(), to).strip());
   }
 }

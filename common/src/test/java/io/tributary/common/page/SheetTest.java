@@ -3,6 +3,7 @@ package io.tributary.common.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
 
 class SheetTest {
@@ -14,6 +15,16 @@ class SheetTest {
     assertThat(table.html()).contains("=1+&quot;2&quot;|&lt;b x=&#39;y&#39;&gt;", "-0.1235");
     assertThat(table.markdown()).contains("\\|&lt;b x='y'>!\\[i\\](u)");
     assertThat(table.csv()).contains("\n\"'=1+\"\"2\"\"|", ",-0.123456789\n");
+  }
+
+  @Test
+  void aNumberHasFourDigitsAndAHashGroupsOfFour() {
+    assertThat(
+            DoubleStream.of(0, -0.0, 1000, 0.99996, 123_456, -0.000_123_449, 2.5e20, Double.NaN)
+                .mapToObj(Sheet::number))
+        .containsExactly(
+            "0", "0", "1000", "1", "123500", "-0.0001234", "250000000000000000000", "-");
+    assertThat(Sheet.Cell.hash("0123456789ab").text()).isEqualTo("0123 4567 89ab");
   }
 
   @Test
