@@ -55,7 +55,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -72,6 +71,12 @@ public final class JobSheet {
   /** A site that lives says so at least every ten seconds. */
   private static final int QUIET_SECONDS = 12;
 
+  private static final String LOSS = "all sites; lower is better";
+  private static final String SECONDS = "in all";
+  private static final String OVERHEAD = "overhead";
+  private static final String UP = "from sites";
+  private static final String DOWN = "to sites";
+
   private final Ledger ledger;
   private final JobRow row;
   private final JobSpec job;
@@ -81,6 +86,9 @@ public final class JobSheet {
 
   // Of the history that was drawn last.
   private List<RoundRecord> history;
+  private final Map<String, List<Point>> lines = new HashMap<>(); // by their legend
+  private final SortedMap<String, List<Point>> bySite = new TreeMap<>();
+  private List<Object> judgedBefore = List.of(); // who has evaluated, and on how many examples
   private List<Section> charts;
   private List<Section> statistics;
   private Section rounds;
@@ -118,9 +126,11 @@ public final class JobSheet {
   Sheet live(
       JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
     if (!status.history().equals(history)) {
-      List<RoundRecord> newest = new ArrayList<>(status.history());
+      int size = status.history().size();
+      List<RoundRecord> newest =
+          new ArrayList<>(status.history().subList(Math.max(0, size - LIVE_ROUNDS), size));
       Collections.reverse(newest);
-      draw(status.history(), newest.stream().limit(LIVE_ROUNDS).toList());
+      draw(status.history(), newest);
     }
     if (log == null || (broken == null && chain.nextSequence() <= view.round())) {
       verify(view.round(), entry -> {});
@@ -164,10 +174,13 @@ public final class JobSheet {
    */
   private Optional<RoundRecord> kept(JobView view) {
     boolean best = view.state().equals("completed") && job.keep() == JobSpec.Keep.BEST;
-    return history.stream()
-        .filter(record -> record.heldOut() != null)
-        .filter(record -> !best || record.modelDigest().equals(view.modelDigest()))
-        .reduce((earlier, later) -> later);
+    for (int i = history.size() - 1; i >= 0; i--) {
+      RoundRecord record = history.get(i);
+      if (record.heldOut() != null && (!best || record.modelDigest().equals(view.modelDigest()))) {
+        return Optional.of(record);
+      }
+    }
+    return Optional.empty();
   }
 
   private Cell state(String state, int round, String reason) {
@@ -197,8 +210,7 @@ public final class JobSheet {
   /** By the median of the last rounds. */
   private String timeLeft(JobView view, JobStatus status) {
     double[] seconds =
-        history.stream()
-            .skip(Math.max(0, history.size() - LIVE_ROUNDS))
+        history.subList(Math.max(0, history.size() - LIVE_ROUNDS), history.size()).stream()
             .filter(record -> record.outcome().equals("committed"))
             .mapToDouble(RoundRecord::seconds)
             .sorted()
@@ -369,88 +381,25 @@ public final class JobSheet {
             .filter(first -> first != null && first.statistics() != null)
             .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
             .toList();
-    history = records;
-    Series loss = new Series("all sites; lower is better", new ArrayList<>());
-    Series score =
-        new Series(
-            job.objective() == Objective.REGRESSION ? "RMSE" : "accuracy", new ArrayList<>());
-    SortedMap<String, Series> bySite = new TreeMap<>();
-    List<Object> before = List.of(); // who has evaluated, and on how many examples
-    for (RoundRecord record : records) {
-      List<Object> judges = new ArrayList<>();
-      for (RoundRecord.SiteLoss site :
-          record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {
-        if (site.loss() == null) {
-          troubles.put(
-              site.site(),
-              site.state()
-                  + " in the evaluation of round "
-                  + record.round()
-                  + ": "
-                  + site.reason());
-          continue;
-        }
-        judges.add(site.site());
-        judges.add(site.exampleCount());
-        if (bySite.size() <= MOST_SITE_LINES) {
-          List<Point> own =
-              bySite
-                  .computeIfAbsent(site.site(), name -> new Series(name, new ArrayList<>()))
-                  .points();
-          own.add(
-              new Point(
-                  record.round(),
-                  site.loss(),
-                  !own.isEmpty()
-                      && record.round() - own.get(own.size() - 1).round()
-                          <= (job.evaluate() == null ? 1 : job.evaluate().every())));
-        }
-      }
-      for (RoundRecord.Site site : record.sites()) {
-        if (site.reason() != null && !site.reason().endsWith("by its operator")) {
-          troubles.put(
-              site.site(), site.state() + " in round " + record.round() + ": " + site.reason());
-        }
-      }
-      if (record.heldOut() != null && record.heldOut().loss() != null) {
-        loss.points()
-            .add(new Point(record.round(), record.heldOut().loss(), judges.equals(before)));
-        if (score(record) != null) {
-          score.points().add(new Point(record.round(), score(record), judges.equals(before)));
-        }
-        before = judges;
-      }
-    }
+    follow(records);
     charts =
         new ArrayList<>(
             List.of(
                 new Chart(
                     job.protectsRecords() ? "Held-out loss, with noise" : "Held-out loss",
                     false,
-                    List.of(loss),
+                    series(LOSS),
                     job.protectsRecords() || bySite.size() > MOST_SITE_LINES
                         ? List.of()
-                        : List.copyOf(bySite.values()))));
-    if (!score.points().isEmpty()) {
-      charts.add(new Chart("Held-out " + score.name(), false, List.of(score), List.of()));
+                        : bySite.entrySet().stream()
+                            .map(site -> new Series(site.getKey(), List.copyOf(site.getValue())))
+                            .toList())));
+    if (!line(scoreName()).isEmpty()) {
+      charts.add(new Chart("Held-out " + scoreName(), false, series(scoreName()), List.of()));
     }
-    boolean large = job.updateBytes() * job.round().cohort() > 1_000_000;
+    charts.add(new Chart("Seconds a round", true, series(SECONDS, OVERHEAD), List.of()));
     charts.add(
-        new Chart(
-            "Seconds a round",
-            true,
-            List.of(
-                series("in all", RoundRecord::seconds),
-                series("overhead", RoundRecord::overheadSeconds)),
-            List.of()));
-    charts.add(
-        new Chart(
-            large ? "MB a round" : "kB a round",
-            true,
-            List.of(
-                series("from sites", record -> record.bytesUp() / (large ? 1e6 : 1e3)),
-                series("to sites", record -> record.bytesDown() / (large ? 1e6 : 1e3))),
-            List.of()));
+        new Chart(isLarge() ? "MB a round" : "kB a round", true, series(UP, DOWN), List.of()));
     rounds =
         new Sheet.Table(
             "Rounds",
@@ -460,7 +409,7 @@ public final class JobSheet {
                 "updates",
                 "asked",
                 "held-out loss",
-                score.name(),
+                scoreName(),
                 "AUC",
                 "seconds",
                 "overhead seconds",
@@ -515,13 +464,86 @@ public final class JobSheet {
         .orElse(null);
   }
 
-  private Series series(String name, ToDoubleFunction<RoundRecord> value) {
-    return new Series(
-        name,
-        history.stream()
-            .filter(record -> record.outcome().equals("committed"))
-            .map(record -> new Point(record.round(), value.applyAsDouble(record), true))
-            .toList());
+  /** Plots the records that are new, and forgets the points of those that are gone. */
+  private void follow(List<RoundRecord> records) {
+    int known =
+        history == null || history.isEmpty()
+            ? 0
+            : records.lastIndexOf(history.get(history.size() - 1)) + 1;
+    int oldest = known == 0 ? Integer.MAX_VALUE : records.get(0).round();
+    for (Map<String, List<Point>> kind : List.of(lines, bySite)) {
+      for (List<Point> points : kind.values()) {
+        while (!points.isEmpty() && points.get(0).round() < oldest) {
+          points.remove(0);
+        }
+      }
+      kind.values().removeIf(List::isEmpty);
+    }
+    records.subList(known, records.size()).forEach(this::plot);
+    history = records;
+  }
+
+  private void plot(RoundRecord record) {
+    List<Object> judges = new ArrayList<>();
+    for (RoundRecord.SiteLoss site :
+        record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {
+      if (site.loss() == null) {
+        troubles.put(
+            site.site(),
+            site.state() + " in the evaluation of round " + record.round() + ": " + site.reason());
+        continue;
+      }
+      judges.add(site.site());
+      judges.add(site.exampleCount());
+      if (bySite.size() <= MOST_SITE_LINES) {
+        List<Point> own = bySite.computeIfAbsent(site.site(), name -> new ArrayList<>());
+        own.add(
+            new Point(
+                record.round(),
+                site.loss(),
+                !own.isEmpty()
+                    && record.round() - own.get(own.size() - 1).round()
+                        <= (job.evaluate() == null ? 1 : job.evaluate().every())));
+      }
+    }
+    for (RoundRecord.Site site : record.sites()) {
+      if (site.reason() != null && !site.reason().endsWith("by its operator")) {
+        troubles.put(
+            site.site(), site.state() + " in round " + record.round() + ": " + site.reason());
+      }
+    }
+    if (record.heldOut() != null && record.heldOut().loss() != null) {
+      line(LOSS)
+          .add(new Point(record.round(), record.heldOut().loss(), judges.equals(judgedBefore)));
+      if (score(record) != null) {
+        line(scoreName())
+            .add(new Point(record.round(), score(record), judges.equals(judgedBefore)));
+      }
+      judgedBefore = judges;
+    }
+    if (record.outcome().equals("committed")) {
+      double unit = isLarge() ? 1e6 : 1e3;
+      line(SECONDS).add(new Point(record.round(), record.seconds(), true));
+      line(OVERHEAD).add(new Point(record.round(), record.overheadSeconds(), true));
+      line(UP).add(new Point(record.round(), record.bytesUp() / unit, true));
+      line(DOWN).add(new Point(record.round(), record.bytesDown() / unit, true));
+    }
+  }
+
+  private boolean isLarge() {
+    return job.updateBytes() * job.round().cohort() > 1_000_000;
+  }
+
+  private String scoreName() {
+    return job.objective() == Objective.REGRESSION ? "RMSE" : "accuracy";
+  }
+
+  private List<Point> line(String name) {
+    return lines.computeIfAbsent(name, any -> new ArrayList<>());
+  }
+
+  private List<Series> series(String... names) {
+    return Stream.of(names).map(name -> new Series(name, List.copyOf(line(name)))).toList();
   }
 
   /**

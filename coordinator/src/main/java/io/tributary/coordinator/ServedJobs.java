@@ -723,9 +723,13 @@ final class ServedJobs implements Jobs {
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */
   private JobStatus liveStatus(Job job) {
     JobStatus status = job.runner().status();
-    if (job.absent.isEmpty()) {
-      return status;
-    }
+    return job.absent.isEmpty() ? status : withConnections(status);
+  }
+
+  /**
+   * A runner knows neither of sites that keep away from its job, nor of what came after its end.
+   */
+  private JobStatus withConnections(JobStatus status) {
     Set<SiteName> there = sites.names();
     return Kinds.with(
         status,
@@ -741,7 +745,7 @@ final class ServedJobs implements Jobs {
         .or(
             () ->
                 Optional.ofNullable(lastStatuses.get(row.runId()))
-                    .map(last -> JobViews.in(last, row)))
+                    .map(last -> withConnections(JobViews.in(last, row))))
         .orElseGet(() -> views.status(row, sites.names()));
   }
 

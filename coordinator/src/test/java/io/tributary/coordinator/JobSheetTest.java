@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -13,9 +14,10 @@ import io.tributary.coordinator.ledger.MemoryLedger;
 import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Which loss the head of the live page shows for a job with {@code keep: best}. */
+/** What the live page shows of a history that has only the newest rounds. */
 class JobSheetTest {
   private static final JobSpec JOB =
       JobSpec.fromYaml(
@@ -43,24 +45,46 @@ class JobSheetTest {
         null);
   }
 
-  /** The history has only the last two rounds. */
-  private static String head(String state, String model) {
+  private static JobSheet sheet() {
     Ledger ledger = new MemoryLedger();
     ByteString key = ByteString.copyFrom(new byte[32]);
     assertThat(
             ledger.addJob(
                 new JobRow("t.0badcafe", "t", JOB, JobState.QUEUED, "", key, Instant.EPOCH)))
         .isTrue();
+    return new JobSheet(ledger, "t", null);
+  }
+
+  private static List<Sheet.Section> live(
+      JobSheet sheet, String state, String model, List<RoundRecord> history) {
     JobView view = new JobView("t", "t.0badcafe", state, null, 300, 300, model, null, "");
-    List<RoundRecord> history = List.of(round(299, 1.25), round(300, 1.5));
     JobStatus status =
         new JobStatus(
             "t", state, null, 300, 300, null, null, null, model, List.of(), history, 0, 0, 0, null);
-    return new JobSheet(ledger, "t", null)
-        .live(view, status, List.of(view), new TreeMap<>())
-        .sections()
+    return sheet.live(view, status, List.of(view), new TreeMap<>()).sections();
+  }
+
+  /** The history has only the last two rounds. */
+  private static String head(String state, String model) {
+    return live(sheet(), state, model, List.of(round(299, 1.25), round(300, 1.5)))
         .get(0)
         .markdown();
+  }
+
+  @Test
+  void chartsHaveEachRoundOfTheHistoryOnceHoweverItHasMoved() {
+    JobSheet sheet = sheet();
+    for (int[] window : new int[][] {{0, 0}, {0, 1}, {0, 4}, {1, 5}, {4, 8}, {20, 24}, {20, 22}}) {
+      List<Integer> rounds = IntStream.range(window[0], window[1]).boxed().toList();
+      List<RoundRecord> history = rounds.stream().map(round -> round(round, round)).toList();
+      assertThat(
+              live(sheet, "running", null, history).stream()
+                  .filter(Sheet.Chart.class::isInstance)
+                  .flatMap(chart -> ((Sheet.Chart) chart).lines().stream())
+                  .map(line -> line.points().stream().map(Sheet.Point::round).toList()))
+          .hasSize(5)
+          .containsOnly(rounds);
+    }
   }
 
   @Test

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.coordinator.TlsFederation.LoyalSite;
@@ -120,6 +121,12 @@ class ServedJobsTest {
     assertThat(trained).containsExactly(jobs.get(0).runId(), jobs.get(1).runId());
     assertThat(now(server.jobs().status()).job()).isEqualTo("second");
     assertThat(now(server.jobs().show("first")).status().history()).hasSize(2);
+    assertThat(new AdminClient(directory.resolve("home")).eject(new SiteName("a")).connected())
+        .isTrue();
+    assertThat(now(server.jobs().show("first")).status().sites())
+        .as("it has left since the end")
+        .singleElement()
+        .matches(site -> !site.connected());
   }
 
   @Test

@@ -253,12 +253,7 @@ public record Sheet(List<Section> sections) {
       DoubleSummaryStatistics values = new DoubleSummaryStatistics();
       IntSummaryStatistics rounds = new IntSummaryStatistics();
       for (List<Series> kind : List.of(lines, thin)) {
-        for (Series series : kind) {
-          for (Point point : series.points()) {
-            values.accept(point.value());
-            rounds.accept(point.round());
-          }
-        }
+        kind.forEach(series -> measure(series, values, rounds));
       }
       List<Point> first = lines.get(0).points();
       if (first.isEmpty()) {
@@ -327,6 +322,15 @@ public record Sheet(List<Section> sections) {
           + legend
           + (thin.isEmpty() ? "" : "<span>thin: each site</span> ")
           + "<span>by round</span></p></section>";
+    }
+
+    /** A method of its own: Java compiles all of a method whose loop is hot, with much memory. */
+    private static void measure(
+        Series series, DoubleSummaryStatistics values, IntSummaryStatistics rounds) {
+      for (Point point : series.points()) {
+        values.accept(point.value());
+        rounds.accept(point.round());
+      }
     }
 
     private static void path(
