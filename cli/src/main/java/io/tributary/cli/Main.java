@@ -126,7 +126,11 @@ public final class Main {
     for (Class<?> type : commands) {
       if (words.size() == 1 && List.of("-h", "--help", "-V", "--version").contains(word)) {
         CommandSpec entry = CommandSpec.create().name(about(type).name());
-        entry.usageMessage().description(about(type).description());
+        entry
+            .usageMessage()
+            .description(
+                about(about(type).description().length > 0 ? type : type.getSuperclass())
+                    .description());
         parent.addSubcommand(entry);
       } else if (!named || about(type).name().equals(word)) {
         CommandLine command = new CommandLine(type);
@@ -149,6 +153,7 @@ public final class Main {
   public static CommandLine explaining(CommandLine commandLine) {
     return commandLine
         .setExecutionExceptionHandler(Main::explain)
+        .setExpandAtFiles(false) // a prompt or a name may begin with @
         .setAllowSubcommandsAsOptionParameters(true)
         .setCaseInsensitiveEnumValuesAllowed(true);
   }

@@ -375,6 +375,26 @@ class BadInputTest {
   }
 
   @Test
+  void aCommandThatIsMadeForItsWordsHasTheHelpOfTheWholeOne() {
+    List<CommandLine> commands = new ArrayList<>(List.of(Main.commandLine()));
+    for (int i = 0; i < commands.size(); i++) {
+      commands.addAll(commands.get(i).getSubcommands().values());
+      String[] words =
+          (commands.get(i).getCommandSpec().qualifiedName() + " --help")
+              .substring("tributary ".length())
+              .split(" ", -1);
+      StringWriter help = new StringWriter();
+      assertThat(Main.commandLine(words).setOut(new PrintWriter(help)).execute(words)).isZero();
+      assertThat(help).hasToString(commands.get(i).getUsageMessage());
+    }
+  }
+
+  @Test
+  void aWordWithAnAtSignIsNoFileOfWords() {
+    refused(run("job", "@."), 2, "'@.'");
+  }
+
+  @Test
   void aHelpShowsDefaultsAsTheUserWritesThem() {
     List<CommandLine> commands = new ArrayList<>(List.of(Main.commandLine()));
     for (int i = 0; i < commands.size(); i++) {
