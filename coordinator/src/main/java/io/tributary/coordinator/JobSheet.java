@@ -82,6 +82,7 @@ public final class JobSheet {
   private final JobSpec job;
   private final LogChain chain;
   private final Sheet.Text yaml;
+  private final boolean large; // whether a round sends megabytes
   private String broken; // why the log does not verify
 
   // Of the history that was drawn last.
@@ -109,6 +110,7 @@ public final class JobSheet {
                             + OneLine.of(name)
                             + ": `tributary job list` shows all"));
     this.job = row.spec();
+    this.large = job.updateBytes() * job.round().cohort() > 1_000_000;
     this.chain = new LogChain(new CertifiedVerifier(root));
     this.yaml = new Sheet.Text("The job, with all defaults", ConfigReader.toYaml(job));
   }
@@ -398,8 +400,7 @@ public final class JobSheet {
       charts.add(new Chart("Held-out " + scoreName(), false, series(scoreName()), List.of()));
     }
     charts.add(new Chart("Seconds a round", true, series(SECONDS, OVERHEAD), List.of()));
-    charts.add(
-        new Chart(isLarge() ? "MB a round" : "kB a round", true, series(UP, DOWN), List.of()));
+    charts.add(new Chart(large ? "MB a round" : "kB a round", true, series(UP, DOWN), List.of()));
     rounds =
         new Sheet.Table(
             "Rounds",
@@ -522,16 +523,12 @@ public final class JobSheet {
       judgedBefore = judges;
     }
     if (record.outcome().equals("committed")) {
-      double unit = isLarge() ? 1e6 : 1e3;
+      double unit = large ? 1e6 : 1e3;
       line(SECONDS).add(new Point(record.round(), record.seconds(), true));
       line(OVERHEAD).add(new Point(record.round(), record.overheadSeconds(), true));
       line(UP).add(new Point(record.round(), record.bytesUp() / unit, true));
       line(DOWN).add(new Point(record.round(), record.bytesDown() / unit, true));
     }
-  }
-
-  private boolean isLarge() {
-    return job.updateBytes() * job.round().cohort() > 1_000_000;
   }
 
   private String scoreName() {

@@ -157,8 +157,8 @@ public final class PageServer implements AutoCloseable {
       new ThreadPoolExecutor(
           THREADS,
           THREADS,
-          EXCHANGE_SECONDS,
-          TimeUnit.SECONDS,
+          1, // each request starts a thread, also beside idle ones: they need not stay
+          TimeUnit.MILLISECONDS,
           new ArrayBlockingQueue<>(MAX_WAITING),
           Daemons.named("page"));
   private final Semaphore seats = new Semaphore(MAX_VIEWERS);

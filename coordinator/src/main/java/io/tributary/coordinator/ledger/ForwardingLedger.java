@@ -61,8 +61,8 @@ public abstract class ForwardingLedger implements Ledger {
   }
 
   @Override
-  public List<ModelRow> models(String runId) {
-    return rows.models(runId);
+  public List<ModelRow> models(String runId, int fromRound) {
+    return rows.models(runId, fromRound);
   }
 
   @Override

@@ -56,7 +56,12 @@ public interface Ledger extends AutoCloseable {
   Optional<ModelRow> head(String runId);
 
   /** Every published model, by round. */
-  List<ModelRow> models(String runId);
+  default List<ModelRow> models(String runId) {
+    return models(runId, 0);
+  }
+
+  /** Those from a round on. */
+  List<ModelRow> models(String runId, int fromRound);
 
   // ---- attempts ----
 

@@ -16,7 +16,8 @@ import java.util.Optional;
  */
 final class LogTable {
   private static final String MODELS =
-      "SELECT round, digest, optimizer_state, checksum FROM models WHERE run = ? ORDER BY round";
+      "SELECT round, digest, optimizer_state, checksum FROM models WHERE run = ? AND round >= ?"
+          + " ORDER BY round";
 
   private final Statements statements;
 
@@ -118,11 +119,11 @@ final class LogTable {
   }
 
   Optional<ModelRow> head(long job) {
-    return statements.first(MODELS + " DESC LIMIT 1", row -> model(job, row), job);
+    return statements.first(MODELS + " DESC LIMIT 1", row -> model(job, row), job, 0);
   }
 
-  List<ModelRow> models(long job) {
-    return statements.all(MODELS, row -> model(job, row), job);
+  List<ModelRow> models(long job, int fromRound) {
+    return statements.all(MODELS, row -> model(job, row), job, fromRound);
   }
 
   private static ModelRow model(long job, Statements.Row row) throws SQLException {

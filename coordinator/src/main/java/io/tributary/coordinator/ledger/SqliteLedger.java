@@ -299,8 +299,8 @@ public final class SqliteLedger implements Ledger {
   }
 
   @Override
-  public List<ModelRow> models(String runId) {
-    return readFrom(runId, log::models).orElse(List.of());
+  public List<ModelRow> models(String runId, int fromRound) {
+    return readFrom(runId, job -> log.models(job, fromRound)).orElse(List.of());
   }
 
   @Override

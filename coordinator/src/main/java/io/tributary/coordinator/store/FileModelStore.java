@@ -324,9 +324,9 @@ public final class FileModelStore implements ModelStore {
   private void describeHead(int round, String digest) {
     try {
       models.describe(description(round, digest));
-      List<ModelRow> published = ledger.models(job.runId());
+      List<ModelRow> published = ledger.models(job.runId(), keepAll ? 0 : round + 1 - KEPT_MODELS);
       Set<String> kept = new HashSet<>(Set.of(retained));
-      newest(published, KEPT_MODELS).forEach(model -> kept.add(model.digest()));
+      published.forEach(model -> kept.add(model.digest()));
       newest(published, sendsState() ? KEPT_MODELS : KEPT_STATES)
           .forEach(model -> model.optimizerState().ifPresent(kept::add));
       models.keepOnly(kept);

@@ -261,6 +261,8 @@ abstract class JobContract extends LedgerContract {
     breaks(() -> publish(ledger, 1, 1));
     playRound(ledger, 2);
     assertThat(ledger.models(RUN)).containsExactly(model(0), model(1), model(2));
+    assertThat(ledger.models(RUN, 1)).containsExactly(model(1), model(2));
+    assertThat(ledger.models(RUN, -1)).hasSize(3);
     assertThat(ledger.head(RUN)).contains(model(2));
   }
 

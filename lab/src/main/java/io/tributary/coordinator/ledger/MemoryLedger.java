@@ -90,9 +90,9 @@ public final class MemoryLedger implements Ledger {
   }
 
   @Override
-  public synchronized List<ModelRow> models(String runId) {
+  public synchronized List<ModelRow> models(String runId, int fromRound) {
     return Optional.ofNullable(jobs.get(runId))
-        .map(job -> List.copyOf(job.models))
+        .map(job -> job.models.stream().filter(model -> model.round() >= fromRound).toList())
         .orElse(List.of());
   }
 

@@ -112,8 +112,8 @@ public final class LifeLedger implements Ledger {
   }
 
   @Override
-  public List<ModelRow> models(String runId) {
-    return read(() -> rows.models(runId));
+  public List<ModelRow> models(String runId, int fromRound) {
+    return read(() -> rows.models(runId, fromRound));
   }
 
   @Override
