@@ -31,9 +31,6 @@ public final class ParameterUpdate {
     static final Moments USUAL = new Moments(0.9, 0.999, 1e-8);
   }
 
-  /** Values below which another thread costs more than it saves. */
-  private static final int WORTH_SPLITTING = 1 << 16;
-
   private final List<TensorSpec> trained;
   private final LocalTraining local;
   private final double learningRate;
@@ -103,11 +100,7 @@ public final class ParameterUpdate {
             case ADAMW -> (a, b) -> adamW(parameters, gradient, a, b, a + shift, scale, kept);
             case SGD -> (a, b) -> sgd(parameters, gradient, a, b, scale, kept);
           };
-      if (to - from < WORTH_SPLITTING) {
-        update.run(from, to);
-      } else {
-        ComputeThreads.split(from, to, update);
-      }
+      ComputeThreads.splitValues(from, to, update);
       packed += to - from;
     }
   }
@@ -131,11 +124,27 @@ public final class ParameterUpdate {
     }
   }
 
-  /** L2 norm over trainable tensors, summed in double. */
+  /**
+   * L2 norm over trainable tensors, summed in double and in one order. A thread takes the tensors
+   * whose middle lies in its stretch.
+   */
   double norm(float[] gradient) {
+    double[] each = new double[trained.size()];
+    ComputeThreads.splitValues(
+        0,
+        gradient.length,
+        (from, to) -> {
+          for (int i = 0; i < each.length; i++) {
+            TensorSpec tensor = trained.get(i);
+            long middle = (tensor.offset() + tensor.end()) / 2;
+            if (from <= middle && middle < to) {
+              each[i] = NoisySum.squares(gradient, (int) tensor.offset(), (int) tensor.end());
+            }
+          }
+        });
     double sum = 0;
-    for (TensorSpec tensor : trained) {
-      sum += NoisySum.squares(gradient, (int) tensor.offset(), (int) tensor.end());
+    for (double ofTensor : each) {
+      sum += ofTensor;
     }
     return Math.sqrt(sum);
   }

@@ -13,6 +13,9 @@ import org.nd4j.nativeblas.NativeOpsHolder;
  * as long as with one.
  */
 public final class ComputeThreads {
+  /** Values below which another thread costs more than it saves. */
+  public static final int WORTH_SPLITTING = 1 << 16;
+
   private static volatile int count = 1;
 
   private ComputeThreads() {}
@@ -48,6 +51,15 @@ public final class ComputeThreads {
   /** The number in use. */
   public static int count() {
     return count;
+  }
+
+  /** Splits a loop over single values, if they are many. */
+  public static void splitValues(int from, int to, Stretch loop) {
+    if (to - from < WORTH_SPLITTING) {
+      loop.run(from, to);
+    } else {
+      split(from, to, loop);
+    }
   }
 
   /**

@@ -30,9 +30,6 @@ final class CpuKernels {
   /** Values that a thread holds in its cache at once. */
   private static final int PIECE = 2_048;
 
-  /** Values below which another thread costs more than it saves. */
-  private static final int WORTH_SPLITTING = 1 << 16;
-
   private CpuKernels() {}
 
   /** Whether values of this type can be computed here. */
@@ -61,7 +58,7 @@ final class CpuKernels {
   }
 
   private static void split(int rows, int width, ComputeThreads.Stretch loop) {
-    if (rows * width < WORTH_SPLITTING) {
+    if (rows * width < ComputeThreads.WORTH_SPLITTING) {
       loop.run(0, rows);
     } else {
       ComputeThreads.split(0, rows, loop);

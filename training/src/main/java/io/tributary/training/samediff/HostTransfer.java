@@ -1,5 +1,6 @@
 package io.tributary.training.samediff;
 
+import io.tributary.training.engine.ComputeThreads;
 import org.bytedeco.javacpp.FloatPointer;
 import org.bytedeco.javacpp.IntPointer;
 import org.nd4j.linalg.api.buffer.DataType;
@@ -31,7 +32,9 @@ public final class HostTransfer {
     requireSame(source.length, target);
     // Without this a GPU backend may hold the only valid copy and write it over ours later.
     Nd4j.getAffinityManager().ensureLocation(target, Location.HOST);
-    pointer(target).position(from).put(source, from, to - from);
+    FloatPointer host = pointer(target);
+    ComputeThreads.splitValues(
+        from, to, (a, b) -> new FloatPointer(host).position(a).put(source, a, b - a));
     Nd4j.getAffinityManager().tagLocation(target, Location.HOST);
   }
 
@@ -66,7 +69,9 @@ public final class HostTransfer {
     requireSame(target.length, source);
     Nd4j.getExecutioner().commit();
     Nd4j.getAffinityManager().ensureLocation(source, Location.HOST);
-    pointer(source).position(from).get(target, from, to - from);
+    FloatPointer host = pointer(source);
+    ComputeThreads.splitValues(
+        from, to, (a, b) -> new FloatPointer(host).position(a).get(target, a, b - a));
   }
 
   /** All values of a small array of any type, in C order; views too. */

@@ -3,6 +3,7 @@ package io.tributary.training.samediff;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.engine.VocabularyEnds;
@@ -94,7 +95,7 @@ public final class SameDiffEngine implements LanguageModelEngine {
       HostTransfer.download(plan.gradient, gradient, span.from(), span.to());
     }
     for (Span span : lookedUp) {
-      Arrays.fill(gradient, span.from(), span.to(), 0);
+      ComputeThreads.splitValues(span.from(), span.to(), (a, b) -> Arrays.fill(gradient, a, b, 0));
     }
     addEmbeddingGradient(TransformerGraph.INPUT, batch, false, gradient);
     addEmbeddingGradient(TransformerGraph.SOURCE, batch, true, gradient);
