@@ -305,18 +305,29 @@ class PageIT {
     }
   }
 
-  /**
-   * Two equal federations side by side, of which one is watched. A process also grows and compiles
-   * without viewers, and the machine's speed changes.
-   */
   @Test
   @Tag("measures")
   @Timeout(1_200)
   void fiveViewersCostTheCoordinatorLittle() throws Exception {
+    requireCheapViewers(8_000); // about a round a second
+  }
+
+  @Test
+  @Tag("measures")
+  @Timeout(1_200)
+  void fiveViewersOfLongerRoundsCostLittleToo() throws Exception {
+    requireCheapViewers(80_000);
+  }
+
+  /**
+   * Two equal federations side by side, of which one is watched. A process also grows and compiles
+   * without viewers, and the machine's speed changes.
+   */
+  private void requireCheapViewers(int steps) throws Exception {
     ExecutorService viewers = Executors.newCachedThreadPool();
-    try (LocalFederation alone = federation(directory.resolve("alone"), 10_000, 8_000)) {
+    try (LocalFederation alone = federation(directory.resolve("alone"), 10_000, steps)) {
       start(alone);
-      try (LocalFederation watched = federation(directory.resolve("watched"), 10_000, 8_000)) {
+      try (LocalFederation watched = federation(directory.resolve("watched"), 10_000, steps)) {
         start(watched);
         List<ManagedProcess> both =
             Stream.of(alone, watched)
