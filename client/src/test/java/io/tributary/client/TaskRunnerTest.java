@@ -184,12 +184,10 @@ final class TaskRunnerTest {
         control -> {
           throw new UnsatisfiedLinkError("/secret/lib.so");
         });
-    submit(control -> "next");
-
     assertThat(awaitEnding())
-        .isIn(
-            new Ending.Refused<>("training failed: UnsatisfiedLinkError"),
-            new Ending.Cancelled<>());
+        .isEqualTo(new Ending.Refused<>("training failed: UnsatisfiedLinkError"));
+
+    submit(control -> "next");
     assertThat(awaitEnding()).isEqualTo(new Ending.Finished<>("next"));
   }
 
