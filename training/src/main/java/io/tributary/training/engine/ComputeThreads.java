@@ -14,7 +14,7 @@ import org.nd4j.nativeblas.NativeOpsHolder;
  */
 public final class ComputeThreads {
   /** Values below which another thread costs more than it saves. */
-  public static final int WORTH_SPLITTING = 1 << 16;
+  private static final int WORTH_SPLITTING = 1 << 16;
 
   private static volatile int count = 1;
 
@@ -55,10 +55,15 @@ public final class ComputeThreads {
 
   /** Splits a loop over single values, if they are many. */
   public static void splitValues(int from, int to, Stretch loop) {
-    if (to - from < WORTH_SPLITTING) {
-      loop.run(from, to);
+    splitRows(to - from, 1, (a, b) -> loop.run(from + a, from + b));
+  }
+
+  /** Splits a loop over rows, if they hold many values. */
+  public static void splitRows(int rows, int width, Stretch loop) {
+    if (rows * width < WORTH_SPLITTING) {
+      loop.run(0, rows);
     } else {
-      split(from, to, loop);
+      split(0, rows, loop);
     }
   }
 

@@ -57,14 +57,6 @@ final class CpuKernels {
     return new FloatPointer(array.data().pointer()).position(0).capacity(array.length()).asBuffer();
   }
 
-  private static void split(int rows, int width, ComputeThreads.Stretch loop) {
-    if (rows * width < ComputeThreads.WORTH_SPLITTING) {
-      loop.run(0, rows);
-    } else {
-      ComputeThreads.split(0, rows, loop);
-    }
-  }
-
   /** What does a native operation's work faster, if anything. */
   static Optional<Runnable> inPlaceOf(
       DynamicCustomOp op, List<INDArray> inputs, List<INDArray> outputs) {
@@ -131,7 +123,7 @@ final class CpuKernels {
       int matrices = (int) (a.size(0) * a.size(1));
       return Optional.of(
           () ->
-              split(
+              ComputeThreads.splitRows(
                   matrices,
                   (int) (a.length() / matrices),
                   (from, to) -> {
@@ -197,7 +189,7 @@ final class CpuKernels {
       }
     }
     return () ->
-        split(
+        ComputeThreads.splitRows(
             sources.length,
             width,
             (from, to) -> {
@@ -255,7 +247,7 @@ final class CpuKernels {
       float[] average = new float[width];
       Arrays.fill(average, 1f / width);
       boolean centered = rules.kind() == NormRules.Kind.LAYER_NORM;
-      split(
+      ComputeThreads.splitRows(
           out.capacity() / width,
           width,
           (from, to) -> {
@@ -302,7 +294,7 @@ final class CpuKernels {
       FloatBuffer gs = buffer(inputs.get(1));
       FloatBuffer out = buffer(outputs.get(0));
       int width = (int) outputs.get(0).size(-1);
-      split(
+      ComputeThreads.splitRows(
           out.capacity() / width,
           width,
           (from, to) -> {
@@ -392,7 +384,7 @@ final class CpuKernels {
         FloatBuffer xs = buffer(inputs.get(0));
         FloatBuffer factors = buffer(inputs.get(1));
         FloatBuffer out = buffer(outputs.get(0));
-        split(
+        ComputeThreads.splitRows(
             out.capacity(),
             1,
             (from, to) -> {
