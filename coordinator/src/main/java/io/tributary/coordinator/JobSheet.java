@@ -45,6 +45,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -65,7 +66,8 @@ public final class JobSheet {
   private static final int MOST_SITE_LINES = 32;
 
   private static final int LIVE_ROUNDS = 10;
-  private static final int LIVE_JOBS = 120;
+  private static final int LIVE_JOBS = 50;
+  private static final Set<String> ENDED = Set.of("completed", "failed", "stopped");
   private static final int ENTRIES_AT_ONCE = 100;
 
   /** A site that lives says so at least every ten seconds. */
@@ -162,11 +164,9 @@ public final class JobSheet {
     sections.addAll(job.asksStatistics() ? statistics : charts);
     sections.addAll(
         List.of(
-            sites(status.sites(), words, troubles, running ? Look.BAD : Look.PLAIN),
-            log,
-            rounds,
-            queue(all),
-            yaml));
+            sites(status.sites(), words, troubles, running ? Look.BAD : Look.PLAIN), log, rounds));
+    sections.addAll(queue(all));
+    sections.add(yaml);
     return new Sheet(sections);
   }
 
@@ -319,10 +319,24 @@ public final class JobSheet {
         "Sites", List.of("site", "state", "last word", "progress", "last trouble"), away);
   }
 
-  private static Section queue(List<JobView> all) {
+  /** Two tables, so that a round does not send all ended jobs again; an empty one is left out. */
+  private static List<Sheet.Table> queue(List<JobView> all) {
+    List<JobView> live = new ArrayList<>();
+    List<JobView> ended = new ArrayList<>();
+    for (JobView job : all) {
+      (ENDED.contains(job.state()) ? ended : live).add(job);
+    }
+    live.sort(Comparator.comparing(job -> !job.state().equals("running")));
+    Collections.reverse(ended);
+    return Stream.of(jobs("Jobs", live), jobs("Ended jobs", ended))
+        .filter(table -> !table.rows().isEmpty())
+        .toList();
+  }
+
+  private static Sheet.Table jobs(String title, List<JobView> jobs) {
     List<List<Object>> rows = new ArrayList<>();
     int place = 0;
-    for (JobView each : all) {
+    for (JobView each : jobs.subList(0, Math.min(jobs.size(), LIVE_JOBS))) {
       rows.add(
           row(
               Cell.of(each.job(), Look.JOB),
@@ -333,11 +347,12 @@ public final class JobSheet {
               each.submittedAt(),
               each.reason()));
     }
-    Collections.reverse(rows);
     return new Sheet.Table(
-        "Jobs",
+        rows.size() < jobs.size()
+            ? title + ": " + rows.size() + " are shown; tributary job list has more"
+            : title,
         List.of("job", "state", "rounds", "submitted", "why"),
-        rows.subList(0, Math.min(rows.size(), LIVE_JOBS)));
+        rows);
   }
 
   // ---- the history ----

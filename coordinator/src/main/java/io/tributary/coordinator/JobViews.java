@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,12 +36,18 @@ final class JobViews {
   /** Most jobs in a list: the newest. */
   static final int MAX_LISTED = 1_000;
 
+  /** The states in which a job's view stays as it is. */
+  private static final Set<String> RESTING =
+      Set.of("queued", "paused", "completed", "failed", "stopped");
+
   private final Ledger ledger;
   private final Path home;
   private final Function<JobRow, String> states;
 
-  /** By run. Each takes all records of its job to find, and a live page lists all jobs again. */
+  /** By run. Each takes all records of its job to find, and each change lists all jobs again. */
   private final Map<String, String> bestDigests = new ConcurrentHashMap<>();
+
+  private List<JobView> listed; // null: to be read
 
   /**
    * Makes the view.
@@ -99,8 +106,25 @@ final class JobViews {
             new BestRound(row.spec(), records(ledger, row)).kept(true).orElseThrow().modelDigest());
   }
 
+  /**
+   * The newest jobs. A live page asks every second, so only those that ran are read again until
+   * {@link #changed} is called. For one thread.
+   */
   List<JobView> all() {
-    return ledger.jobs(JobState.ALL, MAX_LISTED).stream().map(this::of).toList();
+    if (listed == null) {
+      listed =
+          new ArrayList<>(ledger.jobs(JobState.ALL, MAX_LISTED).stream().map(this::of).toList());
+    } else {
+      listed.replaceAll(
+          view ->
+              RESTING.contains(view.state()) ? view : of(ledger.job(view.runId()).orElseThrow()));
+    }
+    return List.copyOf(listed);
+  }
+
+  /** A job was submitted, or has another state. */
+  void changed() {
+    listed = null;
   }
 
   /** The last status of a job, in the state that the ledger has it in now. */

@@ -984,6 +984,7 @@ final class ServedJobs implements Jobs {
   // ---- what sites are told of jobs, and what they answer ----
 
   private void announce(JobRow row) {
+    views.changed();
     String state = JobViews.label(row.state());
     audit.note(
         "coordinator",

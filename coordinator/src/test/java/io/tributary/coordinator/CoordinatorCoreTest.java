@@ -17,11 +17,13 @@ import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.job.Pace;
+import io.tributary.coordinator.ledger.ForwardingLedger;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.MemoryLedger;
+import io.tributary.coordinator.ledger.ModelRow;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -36,6 +38,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -185,6 +188,37 @@ class CoordinatorCoreTest {
         .extracting(JobView::state)
         .containsExactly("stopped", "running", "paused", "running");
     assertThat(now(core.jobs().resume("c")).state()).isEqualTo("queued");
+  }
+
+  @Test
+  void theListFollowsEveryChangeButReadsRestingJobsOnlyOnce() {
+    List<String> read = new ArrayList<>();
+    core(
+        new ForwardingLedger(ledger) {
+          @Override
+          public Optional<ModelRow> head(String runId) {
+            read.add(runId);
+            return super.head(runId);
+          }
+        },
+        CoordinatorCore.Options.DEFAULT);
+    assertThat(now(core.jobs().list())).isEmpty();
+    String running = now(core.jobs().submit(job("a"))).runId();
+    List<Supplier<CompletableFuture<JobView>>> changes =
+        List.of(
+            () -> core.jobs().submit(job("b")),
+            () -> core.jobs().pause("b"),
+            () -> core.jobs().resume("b"),
+            () -> core.jobs().stop("b"));
+    for (Supplier<CompletableFuture<JobView>> change : changes) {
+      JobView changed = now(change.get());
+      assertThat(now(core.jobs().list())).hasSize(2).endsWith(changed);
+      read.clear();
+      assertThat(now(core.jobs().list())).endsWith(changed);
+      assertThat(read).containsExactly(running);
+    }
+    ledger.setJobState(running, JobState.FAILED, "as its runner writes it, unannounced");
+    assertThat(now(core.jobs().list()).get(0).state()).isEqualTo("failed");
   }
 
   @Test

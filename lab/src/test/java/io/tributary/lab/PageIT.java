@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.Sheet;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.FederationHome;
@@ -309,21 +311,40 @@ class PageIT {
   @Tag("measures")
   @Timeout(1_200)
   void fiveViewersCostTheCoordinatorLittle() throws Exception {
-    requireCheapViewers(8_000); // about a round a second
+    requireCheapViewers(8_000, 0); // one or two rounds a second
   }
 
   @Test
   @Tag("measures")
   @Timeout(1_200)
   void fiveViewersOfLongerRoundsCostLittleToo() throws Exception {
-    requireCheapViewers(80_000);
+    requireCheapViewers(80_000, 0);
+  }
+
+  @Test
+  @Tag("measures")
+  @Timeout(1_200)
+  void fiveViewersOfAHomeWithManyJobsCostLittleToo() throws Exception {
+    requireCheapViewers(8_000, 200);
+  }
+
+  /** Of these jobs, a tenth stay in the queue. */
+  private static void submitMore(LocalFederation federation, int jobs) {
+    AdminClient admin = federation.admin();
+    JobSpec first = admin.spec("patients");
+    for (int i = 0; i < jobs; i++) {
+      admin.submit(Kinds.with(first, "name", "other-" + i));
+      if (i % 10 != 0) {
+        admin.stop("other-" + i);
+      }
+    }
   }
 
   /**
    * Two equal federations side by side, of which one is watched. A process also grows and compiles
    * without viewers, and the machine's speed changes.
    */
-  private void requireCheapViewers(int steps) throws Exception {
+  private void requireCheapViewers(int steps, int otherJobs) throws Exception {
     ExecutorService viewers = Executors.newCachedThreadPool();
     try (LocalFederation alone = federation(directory.resolve("alone"), 10_000, steps)) {
       start(alone);
@@ -334,6 +355,8 @@ class PageIT {
                 .map(each -> each.process(LocalFederation.COORDINATOR))
                 .toList();
         assertThat(both.get(1).await(Duration.ofSeconds(30))).as("it starts").isFalse();
+        submitMore(alone, otherJobs);
+        submitMore(watched, otherJobs);
         HttpClient http = HttpClient.newHttpClient();
         HttpRequest events =
             HttpRequest.newBuilder(
@@ -354,14 +377,23 @@ class PageIT {
         assertThat(both.get(1).await(Duration.ofMinutes(6))).as("its code is compiled").isFalse();
         List<Duration> used = both.stream().map(PageIT::computed).toList();
         int round = watched.admin().status().round();
-        Duration time = Duration.ofMinutes(3);
-        assertThat(both.get(1).await(time)).isFalse();
-        double[] share = new double[2];
+        // The mean: one compilation moves a process's memory by several MB for some seconds.
+        int seconds = 180;
         double[] megabytes = new double[2];
+        long began = System.nanoTime();
+        for (int second = 0; second < seconds; second++) {
+          assertThat(both.get(1).await(Duration.ofSeconds(1))).isFalse();
+          for (int i = 0; i < 2; i++) {
+            String pages = Files.readString(Path.of("/proc/" + both.get(i).pid(), "statm"));
+            megabytes[i] += Long.parseLong(pages.split(" ", -1)[1]) * 4096 / 1e6 / seconds;
+          }
+        }
+        double[] share = new double[2];
         for (int i = 0; i < 2; i++) {
-          share[i] = 100.0 * computed(both.get(i)).minus(used.get(i)).toMillis() / time.toMillis();
-          String pages = Files.readString(Path.of("/proc/" + both.get(i).pid(), "statm"));
-          megabytes[i] = Long.parseLong(pages.split(" ", -1)[1]) * 4096 / 1e6;
+          share[i] =
+              100.0
+                  * computed(both.get(i)).minus(used.get(i)).toNanos()
+                  / (System.nanoTime() - began);
         }
         System.out.printf(
             "five viewers: %.2f %% of a core beside %.2f %% without; %.1f MB beside %.1f; %d rounds%n",

@@ -71,8 +71,10 @@ public final class PageServer implements AutoCloseable {
   private static final int MAX_SECRET_BYTES = 256;
   private static final int KEY_BYTES = 32;
 
-  /** For a request, and for its answer. */
-  private static final int EXCHANGE_SECONDS = 10;
+  private static final int REQUEST_SECONDS = 10;
+
+  /** For a whole answer, so also for a stream of events. */
+  private static final int RESPONSE_SECONDS = 60;
 
   private static final long ANSWER_MILLIS = 2_000;
 
@@ -83,7 +85,7 @@ public final class PageServer implements AutoCloseable {
    * Then a stream ends and its browser asks again: one that does not read, or whose pass is over,
    * is gone.
    */
-  private static final long STREAM_MILLIS = 7_000;
+  private static final long STREAM_MILLIS = 50_000;
 
   private static final Duration CODE_LIFE = Duration.ofHours(1);
   private static final Duration PASS_LIFE = Duration.ofDays(7);
@@ -196,7 +198,7 @@ public final class PageServer implements AutoCloseable {
   public static PageServer start(Path home, int port, Subject subject) throws IOException {
     // The JDK's server has no time limits of its own: without them a half-sent request holds a
     // thread for good. Read once, before its first use in the process.
-    Map.of("maxReqTime", EXCHANGE_SECONDS, "maxRspTime", EXCHANGE_SECONDS, "nodelay", true)
+    Map.of("maxReqTime", REQUEST_SECONDS, "maxRspTime", RESPONSE_SECONDS, "nodelay", true)
         .forEach(
             (name, value) ->
                 System.getProperties().putIfAbsent("sun.net.httpserver." + name, value.toString()));
