@@ -116,7 +116,7 @@ final class Browser implements AutoCloseable {
                       const look = () => RegExp(arguments[0]).test(document.body.innerText) && end();
                       const changes = new MutationObserver(look);
                       const end = () => { changes.disconnect(); done(document.body.innerText); };
-                      changes.observe(document.body, {subtree: true, childList: true, attributes: true});
+                      changes.observe(document.body, {subtree: true, childList: true, attributes: true, characterData: true});
                       setTimeout(end, arguments[1]);
                       look();
                     })

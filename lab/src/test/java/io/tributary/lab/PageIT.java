@@ -271,6 +271,8 @@ class PageIT {
     try (Browser browser = new Browser();
         PageServer server = PageServer.start(directory, 0, new Shown(sheets))) {
       browser.open(PageServer.link(directory, false));
+      browser.await("site-0");
+      browser.value("document.querySelector('tr:nth-child(1000)').scrollIntoView()");
       browser.await("site-999");
       JsonNode behind =
           browser.value(
@@ -278,11 +280,11 @@ class PageIT {
               new Promise(done => {
                 const all = [], title = document.querySelector('main h1');
                 new MutationObserver(() => requestAnimationFrame(() => setTimeout(() =>
-                  all.push(Date.now() - title.textContent) > 24 && done(all.slice(5).sort((a, b) => a - b))))).observe(title, {childList: true});
+                  all.push(Date.now() - title.textContent) > 24 && done(all.slice(5).sort((a, b) => a - b))))).observe(title, {subtree: true, characterData: true});
               })
               """);
       browser.open("http://127.0.0.1:" + server.port() + "/?again");
-      browser.await("site-999");
+      browser.await("site-0");
       double paint =
           browser
               .value(

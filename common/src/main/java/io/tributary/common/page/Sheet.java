@@ -155,6 +155,9 @@ public record Sheet(List<Section> sections) {
   /** Rows of values or {@link Cell}s; the last column may be long. */
   public record Table(String title, List<String> heads, List<List<Object>> rows)
       implements Section {
+    /** With more, a live page has five fixed columns, and lays out only the rows in sight. */
+    private static final int LONG_ROWS = 200;
+
     @Override
     public String html() {
       StringBuilder out = new StringBuilder("<section><h2>" + escaped(title) + "</h2>");
@@ -162,7 +165,9 @@ public record Sheet(List<Section> sections) {
         return out + "<p>None yet.</p></section>";
       }
       out.append(
-          "<div class=rows tabindex=0 role=region aria-label='"
+          "<div class="
+              + (rows.size() > LONG_ROWS ? "'rows long'" : "rows")
+              + " tabindex=0 role=region aria-label='"
               + escaped(title)
               + "'><table><thead><tr>");
       heads.forEach(head -> out.append("<th scope=col>").append(escaped(head)));

@@ -18,18 +18,26 @@ async function call(path, options) {
 // Changes only what differs, so that focus, selection and a screen reader keep their place.
 function morph(old, fresh) {
   if (old.isEqualNode(fresh)) return;
-  if (old.nodeName !== fresh.nodeName || !old.attributes) return old.replaceWith(fresh);
-  for (const {name} of [...old.attributes]) {
+  if (old.nodeName !== fresh.nodeName) return old.replaceWith(fresh);
+  if (old.nodeType === Node.TEXT_NODE) return old.data = fresh.data;
+  for (const name of old.getAttributeNames()) {
     if (name !== 'open' && !fresh.hasAttribute(name)) old.removeAttribute(name);
   }
-  for (const {name, value} of fresh.attributes) {
+  for (const name of fresh.getAttributeNames()) {
+    const value = fresh.getAttribute(name);
     if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   }
-  fill(old, [...fresh.childNodes]);
+  fill(old, children(fresh));
+}
+
+function children(parent) { // much faster than to spread childNodes
+  const all = [];
+  for (let node = parent.firstChild; node; node = node.nextSibling) all.push(node);
+  return all;
 }
 
 function fill(parent, nodes) { // null: as it is
-  const there = [...parent.childNodes];
+  const there = children(parent);
   nodes.forEach((node, i) => node && (there[i] ? morph(there[i], node) : parent.append(node)));
   there.slice(nodes.length).forEach(node => node.remove());
 }
