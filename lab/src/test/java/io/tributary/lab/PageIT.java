@@ -119,7 +119,7 @@ class PageIT {
       browser.picture("light", "light", 1240, 770);
       assertThat(browser.value("document.querySelector('path.main').getAttribute('d')").asText())
           .as("no line to rounds that others judged")
-          .matches("M[^M]+L.*M.*");
+          .matches("M[^M]+l.*M.*");
       browser.click("[data-verb=pause]");
       browser.await("of 40, paused");
       assertThat(federation.admin().jobs().get(0).state()).isEqualTo("paused");
@@ -378,7 +378,11 @@ class PageIT {
             Stream.generate(() -> viewers.submit(viewer)).limit(5).toList();
         assertThat(both.get(1).await(Duration.ofMinutes(6))).as("its code is compiled").isFalse();
         List<Duration> used = both.stream().map(PageIT::computed).toList();
-        int round = watched.admin().status().round();
+        // Both are asked alike, and for little: the question costs something too.
+        Supplier<List<Integer>> rounds =
+            () ->
+                Stream.of(alone, watched).map(each -> each.admin().jobs().get(0).round()).toList();
+        List<Integer> firstRounds = rounds.get();
         // The mean: one compilation moves a process's memory by several MB for some seconds.
         int seconds = 180;
         double[] megabytes = new double[2];
@@ -398,12 +402,8 @@ class PageIT {
                   / (System.nanoTime() - began);
         }
         System.out.printf(
-            "five viewers: %.2f %% of a core beside %.2f %% without; %.1f MB beside %.1f; %d rounds%n",
-            share[1],
-            share[0],
-            megabytes[1],
-            megabytes[0],
-            watched.admin().status().round() - round);
+            "five viewers: %.2f %% of a core beside %.2f %% without; %.1f MB beside %.1f; rounds %s to %s%n",
+            share[1], share[0], megabytes[1], megabytes[0], firstRounds, rounds.get());
         assertThat(viewing).noneMatch(Future::isDone);
         assertThat(share[1] - share[0]).isLessThanOrEqualTo(1);
         assertThat(megabytes[1] - megabytes[0]).isLessThanOrEqualTo(10);

@@ -342,15 +342,21 @@ public record Sheet(List<Section> sections) {
         Series series, String style, IntUnaryOperator x, DoubleToIntFunction y, StringBuilder out) {
       StringBuilder dots = new StringBuilder();
       out.append("<path class=" + style + " d='");
-      boolean begun = false;
+      int fromAcross = -1;
+      int fromDown = -1;
       for (Point point : series.points()) {
         int across = x.applyAsInt(point.round());
         int down = y.applyAsInt(point.value());
-        out.append(begun && point.joined() ? 'L' : 'M').append(across).append(' ').append(down);
+        if (fromAcross >= 0 && point.joined()) { // steps have fewer digits than places
+          out.append('l').append(across - fromAcross).append(' ').append(down - fromDown);
+        } else {
+          out.append('M').append(across).append(' ').append(down);
+        }
         if (!style.equals("thin") && (!point.joined() || series.points().size() <= MOST_DOTS)) {
           dots.append('M').append(across).append(' ').append(down).append("h0");
         }
-        begun = true;
+        fromAcross = across;
+        fromDown = down;
       }
       out.append("'><title>" + escaped(series.name()) + "</title></path>")
           .append(dots.isEmpty() ? "" : "<path class='dots " + style + "' d='" + dots + "'/>");

@@ -38,8 +38,17 @@ class SheetTest {
                   new Sheet.Point(1, value, true),
                   new Sheet.Point(1_000_000, value, false)));
       assertThat(new Sheet.Chart("c", false, List.of(series), List.of()).html())
-          .containsPattern("class=main d='M46 (\\d+)L46 \\1M284 \\1'")
+          .containsPattern("class=main d='M46 (\\d+)l0 0M284 \\1'")
           .hasSizeLessThan(5_000);
     }
+    Sheet.Series peak =
+        new Sheet.Series(
+            "s",
+            List.of(
+                new Sheet.Point(0, 0, true),
+                new Sheet.Point(1, 5, true),
+                new Sheet.Point(2, 0, true)));
+    assertThat(new Sheet.Chart("c", true, List.of(peak), List.of()).html())
+        .contains("class=main d='M46 168l119 -160l119 160'");
   }
 }

@@ -68,6 +68,9 @@ import org.slf4j.LoggerFactory;
 public final class JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
 
+  /** How old the peak of memory in a status may be. */
+  private static final long PEAK_MILLIS = 5_000;
+
   /** A site that waits for an answer sends no more than these; of others the rest is ignored. */
   static final int MAX_HELD = 4;
 
@@ -86,6 +89,8 @@ public final class JobRunner {
   private final SortedSet<SiteName> connected = new TreeSet<>();
   private final CompletableFuture<JobSummary> done = new CompletableFuture<>();
   private final long startedMillis;
+  private Long peakBytes;
+  private long peakReadMillis;
   private Optional<Phase> open = Optional.empty();
   private Optional<Halt> halt = Optional.empty();
   private Runnable cancelGathering; // while named members are waited for; else null
@@ -925,7 +930,16 @@ public final class JobRunner {
         context.gateway().bytesUp(),
         context.gateway().bytesDown(),
         seconds(),
-        peakResidentBytes());
+        recentPeakBytes());
+  }
+
+  /** A live page asks every second, and to read it is nearly half the cost of a status. */
+  private Long recentPeakBytes() {
+    if (peakBytes == null || context.now() - peakReadMillis >= PEAK_MILLIS) {
+      peakBytes = peakResidentBytes();
+      peakReadMillis = context.now();
+    }
+    return peakBytes;
   }
 
   /** Every site that is connected or has a task, in the order of names. */

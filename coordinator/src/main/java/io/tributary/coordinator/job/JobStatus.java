@@ -26,7 +26,8 @@ import java.util.Optional;
  * @param bytesUp from sites, in this process; of a job that it did not work on, in all rounds
  * @param bytesDown to sites, likewise
  * @param seconds since this process took the job up, likewise
- * @param peakResidentBytes of the process; absent where the system does not tell
+ * @param peakResidentBytes of the process, some seconds old at most; absent where the system does
+ *     not tell
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobStatus(
