@@ -124,7 +124,7 @@ public final class JobSheet {
         List.of(
             new Sheet.Head(
                 "Coordinator", Cell.of("No job was submitted yet."), List.of("submit"), Map.of()),
-            sites(List.of(), words, Map.of(), Look.PLAIN)));
+            sites(List.of(), words, Map.of(), Look.PLAIN, "idle")));
   }
 
   Sheet live(
@@ -162,9 +162,18 @@ public final class JobSheet {
                     verbs,
                     facts)));
     sections.addAll(job.asksStatistics() ? statistics : charts);
+    boolean othersRun =
+        all.stream().anyMatch(other -> other.state().equals("running") && !other.equals(view));
     sections.addAll(
         List.of(
-            sites(status.sites(), words, troubles, running ? Look.BAD : Look.PLAIN), log, rounds));
+            sites(
+                status.sites(),
+                words,
+                troubles,
+                running ? Look.BAD : Look.PLAIN,
+                othersRun ? "no task of this job" : "idle"),
+            log,
+            rounds));
     sections.addAll(queue(all));
     sections.add(yaml);
     return new Sheet(sections);
@@ -278,7 +287,8 @@ public final class JobSheet {
       List<JobStatus.Site> tasks,
       SortedMap<String, Sites.LastWord> words,
       Map<String, String> troubles,
-      Look absent) {
+      Look absent,
+      String idle) {
     SortedMap<String, JobStatus.Site> all = new TreeMap<>();
     tasks.forEach(site -> all.put(site.site(), site));
     for (Set<String> names : List.of(words.keySet(), troubles.keySet())) {
@@ -297,6 +307,7 @@ public final class JobSheet {
               switch (site.state()) {
                 case "durable", "folded" -> "update is in";
                 case "accepted" -> "gets the model";
+                case "idle" -> idle;
                 default -> site.state();
               };
           (connected ? there : away)
@@ -326,7 +337,9 @@ public final class JobSheet {
     for (JobView job : all) {
       (ENDED.contains(job.state()) ? ended : live).add(job);
     }
-    live.sort(Comparator.comparing(job -> !job.state().equals("running")));
+    live.sort( // running, queued, paused
+        Comparator.comparing((JobView job) -> job.state().equals("paused"))
+            .thenComparing(job -> job.state().equals("queued")));
     Collections.reverse(ended);
     return Stream.of(jobs("Jobs", live), jobs("Ended jobs", ended))
         .filter(table -> !table.rows().isEmpty())
@@ -399,11 +412,13 @@ public final class JobSheet {
             .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
             .toList();
     follow(records);
+    // A live history has only the newest rounds.
+    String cut = records.isEmpty() || records.get(0).round() <= 1 ? "" : ", newest rounds";
     charts =
         new ArrayList<>(
             List.of(
                 new Chart(
-                    job.protectsRecords() ? "Held-out loss, with noise" : "Held-out loss",
+                    (job.protectsRecords() ? "Held-out loss, with noise" : "Held-out loss") + cut,
                     false,
                     series(LOSS),
                     job.protectsRecords() || bySite.size() > MOST_SITE_LINES
@@ -412,10 +427,11 @@ public final class JobSheet {
                             .map(site -> new Series(site.getKey(), List.copyOf(site.getValue())))
                             .toList())));
     if (!line(scoreName()).isEmpty()) {
-      charts.add(new Chart("Held-out " + scoreName(), false, series(scoreName()), List.of()));
+      charts.add(new Chart("Held-out " + scoreName() + cut, false, series(scoreName()), List.of()));
     }
-    charts.add(new Chart("Seconds a round", true, series(SECONDS, OVERHEAD), List.of()));
-    charts.add(new Chart(large ? "MB a round" : "kB a round", true, series(UP, DOWN), List.of()));
+    charts.add(new Chart("Seconds a round" + cut, true, series(SECONDS, OVERHEAD), List.of()));
+    charts.add(
+        new Chart((large ? "MB a round" : "kB a round") + cut, true, series(UP, DOWN), List.of()));
     rounds =
         new Sheet.Table(
             "Rounds",

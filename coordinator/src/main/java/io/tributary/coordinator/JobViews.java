@@ -17,6 +17,7 @@ import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.CoordinatorHome;
 import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -89,7 +90,7 @@ final class JobViews {
         row.spec().rounds(),
         keptDigest(row, head),
         head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
-        row.submittedAt().toString());
+        row.submittedAt().truncatedTo(ChronoUnit.SECONDS).toString());
   }
 
   /** Of the model that the job's directory describes; null if there is none. */

@@ -1,6 +1,7 @@
 package io.tributary.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -19,6 +20,9 @@ import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -123,6 +127,7 @@ class PageIT {
       browser.click("[data-verb=pause]");
       browser.await("of 40, paused");
       assertThat(federation.admin().jobs().get(0).state()).isEqualTo("paused");
+      assertThat(browser.value("location.hash").asText()).isEqualTo("#job=patients");
       assertThat(browser.value("document.activeElement.textContent").asText()).isEqualTo("Resume");
       assertThat(browser.devTools("Accessibility.getFullAXTree", Map.of()).path("nodes"))
           .filteredOn(
@@ -197,6 +202,26 @@ class PageIT {
     @Override
     public boolean isReady() {
       return true;
+    }
+  }
+
+  @Test
+  void aStrangerWhoNeverReadsIsCutOffLongBeforeAStreamWouldEnd() throws Exception {
+    try (PageServer server = PageServer.start(directory, 0, new Shown(() -> null));
+        Socket socket = new Socket()) {
+      socket.setReceiveBufferSize(1_024);
+      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
+      byte[] request = "GET /page.js HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.UTF_8);
+      long began = System.nanoTime();
+      assertThatIOException()
+          .isThrownBy(
+              () -> {
+                while (true) {
+                  socket.getOutputStream().write(request);
+                }
+              });
+      assertThat(Duration.ofNanos(System.nanoTime() - began))
+          .isBetween(Duration.ofSeconds(10), Duration.ofSeconds(50));
     }
   }
 

@@ -35,11 +35,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -71,9 +73,10 @@ public final class PageServer implements AutoCloseable {
   private static final int MAX_SECRET_BYTES = 256;
   private static final int KEY_BYTES = 32;
 
-  private static final int REQUEST_SECONDS = 10;
+  /** For a request, and for sending an answer that is no stream. */
+  private static final int EXCHANGE_SECONDS = 10;
 
-  /** For a whole answer, so also for a stream of events. */
+  /** For a whole stream of events; only a caller with a token gets one. */
   private static final int RESPONSE_SECONDS = 60;
 
   private static final long ANSWER_MILLIS = 2_000;
@@ -198,7 +201,7 @@ public final class PageServer implements AutoCloseable {
   public static PageServer start(Path home, int port, Subject subject) throws IOException {
     // The JDK's server has no time limits of its own: without them a half-sent request holds a
     // thread for good. Read once, before its first use in the process.
-    Map.of("maxReqTime", REQUEST_SECONDS, "maxRspTime", RESPONSE_SECONDS, "nodelay", true)
+    Map.of("maxReqTime", EXCHANGE_SECONDS, "maxRspTime", RESPONSE_SECONDS, "nodelay", true)
         .forEach(
             (name, value) ->
                 System.getProperties().putIfAbsent("sun.net.httpserver." + name, value.toString()));
@@ -378,12 +381,35 @@ public final class PageServer implements AutoCloseable {
         headers.set("Allow", answer.allow());
       }
       headers.set("Content-Type", answer.type());
-      byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
-      boolean head = exchange.getRequestMethod().equals("HEAD");
-      exchange.sendResponseHeaders(answer.code(), head ? -1 : body.length);
-      if (!head) {
-        exchange.getResponseBody().write(body);
-      }
+      send(exchange, answer);
+    }
+  }
+
+  /** The JDK has one limit for all answers. An interrupt closes the socket of a blocked write. */
+  private static void send(HttpExchange exchange, Answer answer) throws IOException {
+    byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
+    boolean head = exchange.getRequestMethod().equals("HEAD");
+    FutureTask<Void> sending =
+        new FutureTask<>(
+            () -> {
+              exchange.sendResponseHeaders(answer.code(), head ? -1 : body.length);
+              if (!head) {
+                exchange.getResponseBody().write(body);
+              }
+              exchange.close();
+              return null;
+            });
+    CompletableFuture<Boolean> inTime = new CompletableFuture<>();
+    var unused =
+        inTime
+            .orTimeout(EXCHANGE_SECONDS, TimeUnit.SECONDS)
+            .exceptionally(late -> sending.cancel(true));
+    sending.run();
+    inTime.complete(true);
+    try {
+      sending.get();
+    } catch (CancellationException | ExecutionException | InterruptedException e) {
+      throw new IOException("the answer was not taken", e);
     }
   }
 

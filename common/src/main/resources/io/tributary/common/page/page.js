@@ -123,6 +123,7 @@ async function act({verb, job}) {
     $('dialog pre').textContent = '';
     $('dialog').showModal();
   } else if (verb !== 'stop' || confirm(`Stop job ${job} for good? Its newest model stays.`)) {
+    location.hash = 'job=' + job; // or the next job of the queue would come under the same button
     await call(`${path}/${verb}`, {method: 'POST'});
   }
 }
@@ -136,7 +137,7 @@ $('dialog form').onsubmit = event => {
   if (event.submitter.value !== 'submit') return;
   event.preventDefault();
   call('v1/jobs', {method: 'POST', body: $('textarea').value}).then(
-    made => { $('dialog').close(); location.hash = 'job=' + made.job; },
+    made => { event.target.reset(); $('dialog').close(); location.hash = 'job=' + made.job; },
     error => $('dialog pre').textContent = error.message);
 };
 $('#enter').onsubmit = event => {
