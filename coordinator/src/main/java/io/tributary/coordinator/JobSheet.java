@@ -67,7 +67,7 @@ public final class JobSheet {
 
   private static final int LIVE_ROUNDS = 10;
   private static final int LIVE_JOBS = 50;
-  private static final Set<String> ENDED = Set.of("completed", "failed", "stopped");
+  private static final Set<String> ENDED = JobViews.labels(JobState.ENDED);
   private static final int ENTRIES_AT_ONCE = 100;
 
   /** A site that lives says so at least every ten seconds. */

@@ -19,6 +19,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -39,7 +40,7 @@ final class JobViews {
 
   /** The states in which a job's view stays as it is. */
   private static final Set<String> RESTING =
-      Set.of("queued", "paused", "completed", "failed", "stopped");
+      labels(EnumSet.complementOf(EnumSet.of(JobState.RUNNING)));
 
   private final Ledger ledger;
   private final Path home;
@@ -63,6 +64,10 @@ final class JobViews {
 
   static String label(JobState state) {
     return state.name().toLowerCase(Locale.ROOT);
+  }
+
+  static Set<String> labels(Set<JobState> states) {
+    return Set.copyOf(states.stream().map(JobViews::label).toList());
   }
 
   /** The job of that name, or of that run's id, as logs print it; fails when there is none. */
