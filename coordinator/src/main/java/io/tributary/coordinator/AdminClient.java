@@ -10,18 +10,22 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseFiles;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.AdminHttp;
 import io.tributary.common.wire.Route;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.WireClient;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.HomeBases;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,6 +43,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.function.LongConsumer;
 
 /**
  * Asks a running coordinator through its admin API, found by its home or its address: {@code
@@ -47,6 +52,7 @@ import java.util.concurrent.CompletionException;
  */
 public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
+  private static final int MAX_UPLOAD_QUESTIONS = 200;
   private static final byte[] NOTHING = {};
 
   private final Path home; // on another machine: the person's directory
@@ -85,9 +91,55 @@ public final class AdminClient implements JobReader {
     return get("/v1/viewers").asInt();
   }
 
-  /** Submits a job. */
+  /** Submits a job, and first its base model if the coordinator lacks that. */
   public JobView submit(JobSpec job) {
+    return submit(job, bytes -> {});
+  }
+
+  /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
+  public JobView submit(JobSpec job, LongConsumer uploaded) {
+    if (job.model().base() != null) {
+      upload(job.model().base(), uploaded);
+    }
     return as(post("/v1/jobs", job.toJson()), JobView.class);
+  }
+
+  /**
+   * Goes on where an earlier upload was cut. If that had left wrong bytes, the second pass sends
+   * all.
+   */
+  private void upload(BaseModel base, LongConsumer uploaded) {
+    for (int passes = 0, asked = 0; passes <= 2 && asked < MAX_UPLOAD_QUESTIONS; asked++) {
+      HomeBases.Upload there =
+          as(post("/v1/bases", ConfigReader.toCanonicalJson(base)), HomeBases.Upload.class);
+      if (there.whole()) {
+        return;
+      }
+      if (there.bytes() < base.bytes() && ++passes <= 2) {
+        sendFrom(there.bytes(), base, uploaded);
+      }
+    }
+    throw failed(
+        "the base model "
+            + base
+            + " does not arrive whole: check the coordinator's disk, and submit the job again");
+  }
+
+  private void sendFrom(long first, BaseModel base, LongConsumer uploaded) {
+    Path file = BaseFiles.locate(base);
+    try (InputStream in = Files.newInputStream(file)) {
+      in.skipNBytes(first);
+      for (long at = first; at < base.bytes(); at += AdminHttp.MAX_REQUEST_BYTES) {
+        uploaded.accept(
+            post(
+                    "/v1/bases/" + base.digest() + "/bytes/" + at,
+                    in.readNBytes(AdminHttp.MAX_REQUEST_BYTES))
+                .path("bytes")
+                .asLong());
+      }
+    } catch (IOException e) {
+      throw failed(file + " cannot be read (" + OneLine.of(e) + "): submit the job again", e);
+    }
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
@@ -21,6 +22,7 @@ import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.NewestMap;
+import io.tributary.coordinator.store.HomeBases;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -35,6 +37,7 @@ import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -66,6 +69,8 @@ import org.slf4j.LoggerFactory;
  * POST /v1/jobs/NAME/pause     → 200 and its {@link JobView}; 202 when it will take a while
  * POST /v1/jobs/NAME/resume
  * POST /v1/jobs/NAME/stop
+ * POST /v1/bases             a job's model.base → how much of that file is here
+ * POST /v1/bases/DIGEST/bytes/N   a piece of it, from byte N on
  * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name
  * GET  /v1/sites               list of {@link SiteView}: who is connected or ejected
  * POST /v1/sites/NAME/eject    → 200 and its {@link SiteView}
@@ -112,6 +117,9 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
 
   private final Jobs jobs;
   private final Books books;
+  private final HomeBases bases;
+  private final Map<BaseModel, CompletableFuture<HomeBases.Upload>> settling =
+      new ConcurrentHashMap<>();
   private final ExecutorService remote =
       new ThreadPoolExecutor(
           REMOTE_THREADS,
@@ -133,6 +141,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
       BooleanSupplier ready,
       Books books) {
     this.books = books;
+    this.bases = new HomeBases(books.home());
     this.jobs = jobs;
     this.sites = sites;
     this.newSheet = newSheet;
@@ -338,7 +347,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
     if (methods.isEmpty()) {
       return Answer.error(
           404,
-          "known paths are /v1/status, /v1/rounds, /v1/check, /v1/jobs, /v1/jobs/NAME,"
+          "known paths are /v1/status, /v1/rounds, /v1/check, /v1/bases, /v1/jobs, /v1/jobs/NAME,"
               + " /v1/jobs/NAME/{spec,rounds/N,tensors,weights/N,pause,resume,stop}, /v1/audit/home/page/N, /v1/sites and"
               + " /v1/sites/NAME/{eject,readmit}");
     }
@@ -358,7 +367,8 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
     String site = route.startsWith("/v1/sites/") ? name : asker.site();
     Answer answer;
     try {
-      if (!looks) {
+      // Of an upload's many pieces, the first is written down.
+      if (!looks && !(route.startsWith("/v1/bases/") && number > 0)) {
         audit()
             .require(
                 asker.who(), "asked", "request", request, "site", site, "peer", asker.address());
@@ -454,6 +464,22 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
                                               Map.of(
                                                   "name", tensor.name(), "shape", tensor.shape()))
                                       .toList())));
+      case "/v1/bases" ->
+          Map.of(
+              "POST",
+              () ->
+                  settle(
+                      ConfigReader.readJson(
+                          body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1),
+                          BaseModel.class,
+                          "the base model")));
+      case "/v1/bases/NAME/bytes/N" ->
+          Map.of(
+              "POST",
+              () ->
+                  Answer.of(
+                      200,
+                      bases.append(name, number, body.readNBytes(AdminHttp.MAX_REQUEST_BYTES))));
       case "/v1/status" -> Map.of("GET", () -> seen(jobs.status()));
       case "/v1/rounds" -> Map.of("GET", () -> seen(jobs.status().thenApply(JobStatus::history)));
       case "/v1/jobs" ->
@@ -496,6 +522,19 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
           Map.of("POST", () -> seen(sites.readmit(new SiteName(name))));
       default -> Map.of();
     };
+  }
+
+  /**
+   * Hashing gigabytes outlasts a request: then the answer is 202, and who asks again waits for the
+   * same work.
+   */
+  private Answer settle(BaseModel base) {
+    CompletableFuture<HomeBases.Upload> work =
+        settling.computeIfAbsent(
+            base, any -> CompletableFuture.supplyAsync(() -> bases.settle(base)));
+    Optional<Answer> answer = done(work, CHANGE_TIMEOUT_MILLIS, 200);
+    answer.ifPresent(any -> settling.remove(base, work));
+    return answer.orElseGet(() -> Answer.of(202, new HomeBases.Upload(base.bytes(), false)));
   }
 
   /** With the keys of a job's file, not those of its Java record. */

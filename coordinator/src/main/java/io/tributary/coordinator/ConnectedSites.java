@@ -266,6 +266,11 @@ final class ConnectedSites {
 
   /** Sends chunks of a job's model, in place of any that are still being sent to the site. */
   void sendModel(String runId, SiteName site, TaskId task, ModelReference model, ChunkSet lacking) {
+    sendChunks(runId, site, task, ChunkSource.ofFile(model.offered(), model.manifest()), lacking);
+  }
+
+  /** The same of any file that a job's task needs. */
+  void sendChunks(String runId, SiteName site, TaskId task, ChunkSource source, ChunkSet lacking) {
     Link link = links.get(site);
     if (link == null) {
       return;
@@ -274,7 +279,7 @@ final class ConnectedSites {
     if (lacking.isEmpty()) {
       return;
     }
-    ChunkSource source = ChunkSource.ofFile(model.offered(), model.manifest());
+
     link.transferRunId = runId;
     link.transfer = link.connection.sendChunks(task, source, lacking);
     var unused =

@@ -17,6 +17,7 @@ import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.BaseRequest;
 import io.tributary.common.wire.v1.Consent;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
@@ -248,6 +249,7 @@ final class ServedJobs implements Jobs {
   private final CoordinatorCore.Ports ports;
   private final ConnectedSites sites;
   private final ClosedJobs closed;
+  private final BaseSender bases;
   private final ClientScheduler leases = new ClientScheduler();
   private final Map<String, Stores> examined = new HashMap<>();
   private final Map<String, Job> byId = new LinkedHashMap<>();
@@ -284,6 +286,7 @@ final class ServedJobs implements Jobs {
     this.ports = ports;
     this.sites = sites;
     this.closed = closed;
+    this.bases = new BaseSender(home, limits, ports, sites);
     this.views = new JobViews(ledger, home, states(asked));
   }
 
@@ -937,6 +940,16 @@ final class ServedJobs implements Jobs {
     settle();
   }
 
+  /** Only the site that owes a task gets that task's base model. */
+  void baseAsked(SiteName site, BaseRequest request) {
+    TaskId task = TaskId.fromProto(request.getKey());
+    taskOf(site)
+        .filter(task::equals)
+        .flatMap(owed -> find(owed.runId()))
+        .map(job -> job.row.spec().model().base())
+        .ifPresent(base -> bases.asked(site, task, base, request.getLackingChunks()));
+  }
+
   /** The task that a site owes, if it owes one. */
   Optional<TaskId> taskOf(SiteName site) {
     return leases.taskOf(site);
@@ -1082,7 +1095,8 @@ final class ServedJobs implements Jobs {
     Optional<String> lacking =
         Stream.of(
                 spec.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
-                spec.masksUpdates() ? Caller.MASKED_SUMS : null)
+                spec.masksUpdates() ? Caller.MASKED_SUMS : null,
+                spec.model().base() != null ? Caller.BASE_MODELS : null)
             .filter(
                 needed ->
                     needed != null

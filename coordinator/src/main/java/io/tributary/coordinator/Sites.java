@@ -393,6 +393,8 @@ final class Sites {
       } else if (message.hasOpenAnswer()) {
         jobs.find(TaskId.fromProto(message.getOpenAnswer().getKey()).runId())
             .ifPresent(job -> job.runner().memberAnswered(site, message.getOpenAnswer()));
+      } else if (message.hasBaseRequest()) {
+        jobs.baseAsked(site, message.getBaseRequest());
       } else if (message.hasConsent()) {
         jobs.answered(site, message.getConsent());
       } else if (message.hasCheckAnswer()) {

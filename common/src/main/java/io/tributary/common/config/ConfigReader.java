@@ -121,7 +121,8 @@ public final class ConfigReader {
     }
   }
 
-  private static byte[] bytesOf(Path file) {
+  /** The bytes of a configuration file: UTF-8, and within the bound. */
+  public static byte[] bytesOf(Path file) {
     try {
       byte[] bytes = BoundedFile.read(file, MAX_CONFIG_BYTES);
       StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
@@ -217,6 +218,8 @@ public final class ConfigReader {
   private static String advice(String key, String group, Map<String, JavaType> known) {
     if (key.contains(":")) {
       return "write a space behind the colon";
+    } else if ((group + key).equals("model.from")) {
+      return "here it must be resolved already; give the job's file to `tributary job submit`, `coordinator start` or `simulate`, or in Java to JobFiles.read";
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";
     }

@@ -83,6 +83,8 @@ public record JobSpec(
   /** Most attention scores of one layer in a training step: 1 GiB at a site as well. */
   public static final long MAX_ATTENTION_VALUES = 1L << 28;
 
+  private static final long MAX_BATCH_TOKENS = 1L << 22;
+
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,62}");
 
   /** The metrics that a site sends with every update. */
@@ -176,7 +178,7 @@ public record JobSpec(
         Checks.range(
             "data.held-out-share", data.heldOutShare(), 0.01, DataRules.MAX_HELD_OUT_SHARE);
       }
-    } else if (model.initialWeights() == null && !counts) {
+    } else if (model.initialWeights() == null && model.base() == null && !counts) {
       throw new IllegalArgumentException(
           "rounds is 0 but must be 1 to "
               + MAX_ROUNDS
@@ -256,6 +258,10 @@ public record JobSpec(
   /** What a site must hold for one step; indices of these arrays are ints everywhere. */
   private static void requireActivations(TextModelConfig model, long batchSize) {
     long tokens = batchSize * model.contextLength();
+    if (model.base() != null) { // computed in micro-batches
+      requireAtMost("batch", tokens, MAX_BATCH_TOKENS, model, batchSize);
+      return;
+    }
     requireAtMost(
         "activation", tokens * model.widestActivation(), MAX_ACTIVATION_VALUES, model, batchSize);
     // Below 2^63: context times heads is less than the parameters, which are fewer than 2^31.

@@ -3,6 +3,7 @@ package io.tributary.common.job;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.AttentionRules;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
@@ -43,6 +44,7 @@ import java.util.stream.Stream;
  * @param initializer how the first weights of a model of tables are drawn
  * @param personal names of tensors that each site trains for itself and never sends; {@code *}
  *     stands for any text
+ * @param base the frozen pretrained model, to which {@code model.from} of a job's file is resolved
  */
 public record ModelSpec(
     String preset,
@@ -66,7 +68,8 @@ public record ModelSpec(
     String initialWeights,
     List<TableConfig.Layer> network,
     TableConfig.FirstWeights initializer,
-    List<String> personal) {
+    List<String> personal,
+    BaseModel base) {
   private static final int BYTE_VALUES = 256;
   private static final int MAX_PERSONAL = 4_096;
   private static final int MAX_PERSONAL_CHARACTERS = 256;
@@ -84,6 +87,9 @@ public record ModelSpec(
 
   /** Checks the digest; the {@link JobSpec} checks that sizes and parts make a model. */
   public ModelSpec {
+    if (base != null) {
+      Checks.absent("model.preset", preset, "jobs without model.from");
+    }
     if (initialWeights != null) {
       Checks.digest("model.initial-weights", initialWeights, "a model's digest");
     }
@@ -101,6 +107,56 @@ public record ModelSpec(
           MAX_PERSONAL_STARS);
       personal = List.copyOf(personal);
     }
+  }
+
+  /** A model without a base. */
+  public ModelSpec(
+      String preset,
+      Integer vocabularySize,
+      Integer width,
+      Integer layers,
+      Integer heads,
+      Integer feedForwardWidth,
+      Integer contextLength,
+      Stack stack,
+      PositionRules position,
+      AttentionRules attention,
+      NormRules norm,
+      FeedForwardRules feedForward,
+      HeadRules head,
+      Boolean biases,
+      TuningRules tuning,
+      String tokenizer,
+      Recurrent recurrent,
+      ExternalConfig external,
+      String initialWeights,
+      List<TableConfig.Layer> network,
+      TableConfig.FirstWeights initializer,
+      List<String> personal) {
+    this(
+        preset,
+        vocabularySize,
+        width,
+        layers,
+        heads,
+        feedForwardWidth,
+        contextLength,
+        stack,
+        position,
+        attention,
+        norm,
+        feedForward,
+        head,
+        biases,
+        tuning,
+        tokenizer,
+        recurrent,
+        external,
+        initialWeights,
+        network,
+        initializer,
+        personal,
+        null);
   }
 
   /** GPT-2's decoder in these sizes, or a preset with these sizes changed. */

@@ -43,7 +43,12 @@ public record HeadRules(
     /** The mean of all present positions. */
     MEAN,
     /** The first position's: BERT's [CLS]. */
-    FIRST;
+    FIRST,
+    /**
+     * As transformers does for the base model's family: BERT's first position through its pooler, a
+     * decoder's last position.
+     */
+    FAMILY;
 
     @Override
     public String toString() {

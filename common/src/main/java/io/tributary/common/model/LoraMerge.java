@@ -13,6 +13,12 @@ public final class LoraMerge {
 
   /** The configuration without adapters. */
   public static TransformerConfig merged(TransformerConfig config) {
+    if (config.base() != null) {
+      throw new IllegalArgumentException(
+          "the matrices are in the base model "
+              + config.base()
+              + ": an export as safetensors merges them");
+    }
     if (config.tuning().kind() != TuningRules.Kind.LORA) {
       throw new IllegalArgumentException(
           "model.tuning.kind is " + config.tuning().kind() + ": only lora has adapters to merge");

@@ -9,4 +9,9 @@ import io.tributary.common.tensor.Layout;
 public sealed interface ModelConfig permits TextModelConfig, TableConfig, ExternalConfig {
   /** Names, shapes, order and initial values of all parameters. */
   Layout layout();
+
+  /** The frozen pretrained model that stands apart from {@link #layout}; null if there is none. */
+  default BaseModel base() {
+    return null;
+  }
 }

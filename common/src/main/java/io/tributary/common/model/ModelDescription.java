@@ -35,16 +35,19 @@ public record ModelDescription(
     TableConfig table,
     List<String> classes,
     String checksum) {
-  /** The only format so far: little-endian floats in layout order, nothing else. */
+  /** Little-endian floats in layout order, nothing else. */
   public static final int FORMAT_VERSION = 1;
+
+  /** The same of the trained tensors alone, with the file of their base model beside them. */
+  public static final int FORMAT_WITH_BASE = 2;
 
   /** Checks every part. */
   public ModelDescription {
-    if (formatVersion != FORMAT_VERSION) {
+    if (formatVersion != formatOf(model)) {
       throw new IllegalArgumentException(
           ("format-version is %s but this version reads %s: use the version of tributary that"
                   + " wrote it")
-              .formatted(formatVersion, FORMAT_VERSION));
+              .formatted(formatVersion, formatOf(model)));
     }
     if (run == null || run.isBlank()) {
       throw new IllegalArgumentException("run is missing: it names the job");
@@ -74,10 +77,14 @@ public record ModelDescription(
     }
   }
 
+  private static int formatOf(ModelConfig config) {
+    return config == null || config.base() == null ? FORMAT_VERSION : FORMAT_WITH_BASE;
+  }
+
   /** The description of weights of this version. */
   public static ModelDescription of(String run, int round, String digest, ModelConfig config) {
     return new ModelDescription(
-        FORMAT_VERSION,
+        formatOf(config),
         run,
         round,
         digest,

@@ -52,6 +52,27 @@ public final class ModelDirectory {
     this.directory = directory;
   }
 
+  /**
+   * The model directory that a user means: this one, or the one within that of {@code simulate
+   * --out}.
+   */
+  public static ModelDirectory at(Path named) {
+    Path jobs = named.resolve("coordinator").resolve("runs");
+    if (!Files.exists(named.resolve("simulation.json")) || !Files.isDirectory(jobs)) {
+      return new ModelDirectory(named);
+    }
+    try (Stream<Path> only = Files.list(jobs)) {
+      return new ModelDirectory(
+          only.map(job -> job.resolve("models"))
+              .filter(Files::isDirectory)
+              .sorted()
+              .findFirst()
+              .orElse(named));
+    } catch (IOException e) {
+      throw failed(jobs + " cannot be listed (" + e.getMessage() + "): check its permissions", e);
+    }
+  }
+
   /** Returns the directory. */
   public Path path() {
     return directory;
@@ -181,7 +202,7 @@ public final class ModelDirectory {
   }
 
   /**
-   * Reads the description.
+   * Reads the description, and makes the base model beside it known to {@link BaseFiles}.
    *
    * @throws UserErrorException when there is none or it is not valid
    */
@@ -189,7 +210,12 @@ public final class ModelDirectory {
     Path file = directory.resolve(DESCRIPTION_FILE);
     try {
       byte[] json = BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES);
-      return ConfigReader.readJson(json, ModelDescription.class, file.toString());
+      ModelDescription description =
+          ConfigReader.readJson(json, ModelDescription.class, file.toString());
+      if (description.config().base() != null) {
+        BaseFiles.offer(description.config().base().in(directory));
+      }
+      return description;
     } catch (NoSuchFileException e) {
       throw failed(
           "%s holds no model (%s is missing): give the models directory of a coordinator's home, or one under finished/ in a site's home, which appears when the job is completed"

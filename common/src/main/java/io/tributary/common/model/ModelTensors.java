@@ -32,6 +32,9 @@ public final class ModelTensors {
   /** (d, C): of a classifier. */
   public static final String CLASSIFIER = "classifier";
 
+  /** (d, d): between BERT's first position and its own classifier. */
+  public static final String POOLER = "pooler";
+
   private static final String WEIGHT = ".weight";
   private static final String BIAS = ".bias";
   private static final String GAIN = ".gain";

@@ -73,6 +73,9 @@ public final class NewModelDirectory {
             DurableFiles.write(kept, out -> Files.copy(source.weightsFile(digest), out));
           }
           source.copyTokenizerTo(model);
+          if (description.config().base() != null) {
+            BaseFiles.place(BaseFiles.locate(description.config().base()), unfinished);
+          }
           model.describe(description);
         });
     return digest;

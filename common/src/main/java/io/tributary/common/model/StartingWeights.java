@@ -96,6 +96,13 @@ public final class StartingWeights implements WeightStream, Closeable {
   }
 
   private static void requireSameText(TextModelConfig model, TextModelConfig source) {
+    requireEqual(
+        "base.digest",
+        model.base() == null ? null : model.base().digest(),
+        source.base() == null ? null : source.base().digest());
+    if (model.base() != null) {
+      requireEqual("base.classifier", model.base().classifier(), source.base().classifier());
+    }
     requireEqual("tokenizer", model.tokenizer(), source.tokenizer());
     requireEqual("stack", model.stack(), source.stack());
     if (model instanceof TransformerConfig wanted && source instanceof TransformerConfig found) {

@@ -96,6 +96,11 @@ public final class TransformerBuilder {
     return with("tokenizer", value);
   }
 
+  /** The frozen pretrained model, or null. */
+  public TransformerBuilder base(BaseModel value) {
+    return with("base", value);
+  }
+
   /**
    * The changed configuration.
    *

@@ -28,6 +28,7 @@ import java.util.regex.Pattern;
  * @param biases whether linear layers of attention and feed-forward have biases; default true
  * @param tuning what training may change
  * @param tokenizer {@link TextModelConfig#BYTES} (default), or {@code sha256:} and a file's digest
+ * @param base the frozen pretrained model; with one, {@link #layout} holds only what is trained
  */
 public record TransformerConfig(
     int vocabularySize,
@@ -44,7 +45,8 @@ public record TransformerConfig(
     HeadRules head,
     Boolean biases,
     TuningRules tuning,
-    String tokenizer)
+    String tokenizer,
+    BaseModel base)
     implements TextModelConfig {
 
   /** Most values one of the sizes may have: keeps products within an int and errors early. */
@@ -81,7 +83,7 @@ public record TransformerConfig(
         null);
   }
 
-  /** Fills defaults and checks every size, and that the parts fit together. */
+  /** A transformer without a base model. */
   public TransformerConfig(
       int vocabularySize,
       int width,
@@ -98,6 +100,44 @@ public record TransformerConfig(
       Boolean biases,
       TuningRules tuning,
       String tokenizer) {
+    this(
+        vocabularySize,
+        width,
+        layers,
+        heads,
+        feedForwardWidth,
+        contextLength,
+        stack,
+        position,
+        attention,
+        norm,
+        feedForward,
+        head,
+        biases,
+        tuning,
+        tokenizer,
+        null);
+  }
+
+  /** Fills defaults and checks every size, and that the parts fit together. */
+  public TransformerConfig(
+      int vocabularySize,
+      int width,
+      int layers,
+      int heads,
+      int feedForwardWidth,
+      int contextLength,
+      Stack stack,
+      PositionRules position,
+      AttentionRules attention,
+      NormRules norm,
+      FeedForwardRules feedForward,
+      HeadRules head,
+      Boolean biases,
+      TuningRules tuning,
+      String tokenizer,
+      BaseModel base) {
+    this.base = base;
     this.vocabularySize = vocabularySize;
     this.width = width;
     this.layers = layers;
@@ -205,6 +245,12 @@ public record TransformerConfig(
                   + " decoder")
               .formatted(head.kind(), stack));
     }
+    if (!head.languageModel() && (head.pooling() == HeadRules.Pooling.FAMILY) != (base != null)) {
+      throw new IllegalArgumentException(
+          "model.head.pooling is "
+              + head.pooling()
+              + " but must be family with model.from, and mean or first without: leave it out");
+    }
     if (head.pooling() == HeadRules.Pooling.FIRST && stack == Stack.DECODER) {
       throw new IllegalArgumentException(
           "model.head.pooling is first but model.stack is decoder, whose first position sees"
@@ -297,7 +343,23 @@ public record TransformerConfig(
 
   @Override
   public Layout layout() {
+    return base == null ? wholeLayout() : TransformerLayout.trainedOf(this);
+  }
+
+  /** All tensors that the model computes with, also the frozen ones of its base. */
+  public Layout wholeLayout() {
     return TransformerLayout.of(this);
+  }
+
+  /**
+   * Whether the base has a tensor. If that is trained too, {@link #layout} holds what is added to
+   * it, which starts at zero: so nobody needs the base to make or aggregate a model.
+   */
+  public boolean isInBase(String tensor) {
+    return base != null
+        && !tensor.contains(".lora.")
+        && (base.classifier() || !tensor.startsWith(ModelTensors.CLASSIFIER))
+        && (base.pooler() || !tensor.startsWith(ModelTensors.POOLER));
   }
 
   @Override

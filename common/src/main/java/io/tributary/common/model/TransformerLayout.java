@@ -48,6 +48,20 @@ final class TransformerLayout {
     return builder.build();
   }
 
+  /** The trained tensors alone, of a model with a base. */
+  static Layout trainedOf(TransformerConfig config) {
+    Layout.Builder builder = Layout.builder();
+    new TransformerLayout(
+            config,
+            (name, initializer, trainable, shape) -> {
+              if (trainable) {
+                builder.add(name, config.isInBase(name) ? ZEROS : initializer, shape);
+              }
+            })
+        .describe();
+    return builder.build();
+  }
+
   /**
    * Refuses adapters on layers that the model does not have, and a model whose flat vector would be
    * too long, before anything of it is built.
@@ -177,8 +191,16 @@ final class TransformerLayout {
     if (config.head().kind() == HeadRules.Kind.CLASSIFICATION) {
       // A classifier is new in every fine-tuning: it is trained whatever else is.
       int classes = config.head().classes();
+      boolean family = config.head().pooling() == HeadRules.Pooling.FAMILY;
+      if (family && !config.causal()) {
+        boolean trained = trainsAll() || !config.base().pooler();
+        sink.tensor(ModelTensors.weight(ModelTensors.POOLER), normal, trained, width, width);
+        sink.tensor(ModelTensors.bias(ModelTensors.POOLER), ZEROS, trained, width);
+      }
       sink.tensor(ModelTensors.weight(ModelTensors.CLASSIFIER), normal, true, width, classes);
-      sink.tensor(ModelTensors.bias(ModelTensors.CLASSIFIER), ZEROS, true, classes);
+      if (!family || !config.causal()) {
+        sink.tensor(ModelTensors.bias(ModelTensors.CLASSIFIER), ZEROS, true, classes);
+      }
     } else if (!config.head().tied()) {
       boolean trained = trainsAll() || tuning.kind() == TuningRules.Kind.HEAD_ONLY;
       String matrix = ModelTensors.weight(ModelTensors.HEAD);

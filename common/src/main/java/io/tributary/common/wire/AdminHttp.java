@@ -17,7 +17,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.SslHandler;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.PeerIdentity;
@@ -33,6 +32,9 @@ import java.util.function.Function;
  * time of a handshake.
  */
 public final class AdminHttp {
+  /** Most bytes that a person may send at once: a piece of a base model. */
+  public static final int MAX_REQUEST_BYTES = 1 << 20;
+
   private static final int MAX_ANSWER_BYTES = 32 << 20;
 
   private AdminHttp() {}
@@ -74,7 +76,7 @@ public final class AdminHttp {
         peer = event instanceof PeerGate.Opened opened ? opened.peer() : null;
         int mostBytes =
             peer instanceof PeerIdentity.Person
-                ? ConfigReader.MAX_CONFIG_BYTES + 1
+                ? MAX_REQUEST_BYTES
                 : WireLimits.DEFAULT.maxHelloFrameBytes();
         context
             .pipeline()

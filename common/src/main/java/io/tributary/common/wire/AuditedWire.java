@@ -216,6 +216,14 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
             message.getFarewell().getReason());
         return "ended-job";
       }
+      case BASE_OFFER -> {
+        task(
+            facts,
+            message.getBaseOffer().getKey(),
+            "bytes",
+            message.getBaseOffer().getManifest().getTotalBytes());
+        return "offered-base";
+      }
       case MODEL_REQUEST -> {
         Collections.addAll(facts, "run", message.getModelRequest().getRunId());
         return audit.isDue(site + OneLine.of(message.getModelRequest().getRunId()))

@@ -20,8 +20,12 @@ public record Caller(SiteName site, ByteString homeId, String address, List<Stri
   /** The same for a masked job. */
   public static final String MASKED_SUMS = "masked-sums/1";
 
+  /** The same for a job with a base model. */
+  public static final String BASE_MODELS = "base-models/1";
+
   /** All that this version knows. */
-  public static final List<String> CAPABILITIES = List.of(PRIVATE_RECORDS, MASKED_SUMS);
+  public static final List<String> CAPABILITIES =
+      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
@@ -30,7 +34,8 @@ public record Caller(SiteName site, ByteString homeId, String address, List<Stri
   public static final String CONSENT = "consent/1";
 
   /** All that a coordinator knows. */
-  public static final List<String> KNOWN = List.of(PRIVATE_RECORDS, MASKED_SUMS, JOB_NEWS, CONSENT);
+  public static final List<String> KNOWN =
+      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, JOB_NEWS, CONSENT);
 
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;

@@ -2,6 +2,7 @@ package io.tributary.common.wire;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.wire.v1.BaseRequest;
 import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.Consent;
@@ -234,6 +235,17 @@ public final class ClientMessages {
                 .setKey(task.toProto())
                 .setExampleCount(1)
                 .setStatisticsJson(ByteString.copyFrom(json)))
+        .build();
+  }
+
+  /** Asks for chunks of a task's base model; with null, for their manifest. */
+  public static Envelope baseRequest(TaskId task, ChunkSet lacking) {
+    return Envelope.newBuilder()
+        .setBaseRequest(
+            BaseRequest.newBuilder()
+                .setKey(task.toProto())
+                .setLackingChunks(
+                    lacking == null ? ByteString.EMPTY : ByteString.copyFrom(lacking.toBytes())))
         .build();
   }
 }

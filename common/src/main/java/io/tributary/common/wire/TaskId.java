@@ -49,6 +49,14 @@ public record TaskId(String runId, int round, int attempt, Kind kind) {
     Checks.atLeast("attempt", attempt, 1);
   }
 
+  /**
+   * The key under which the chunks of a base model travel, so that a late one is never taken for a
+   * model's.
+   */
+  public static TaskId ofBase(String digest) {
+    return new TaskId(digest, 0, 1, Kind.EVALUATE);
+  }
+
   /** Tells whether a text may name a run. */
   public static boolean isRunId(String text) {
     return RUN_ID.matcher(text).matches();

@@ -38,7 +38,11 @@ public final class BestRound {
   public void add(RoundRecord record) {
     if (record.heldOut() != null) {
       latest = record;
-      boolean trained = record.round() > 0 || job.model().initialWeights() != null;
+      boolean trained =
+          record.round() > 0
+              || job.model().initialWeights() != null
+              || (job.model().base() != null
+                  && (job.data().classes() == null || job.model().base().classifier()));
       if (trained
           && record.heldOut().loss() != null
           && (best == null || loss(record, best) < loss(best, record))) {

@@ -133,7 +133,7 @@ public final class FileModelStore implements ModelStore {
     return lane.submit(
         () -> {
           ImportedModels.besideJob(models).writeFirst(spec, models.unsealedFile(NEXT));
-          ImportedModels.besideJob(models).copyTokenizer(spec, models);
+          ImportedModels.besideJob(models).equip(spec, models);
           String digest = models.seal(models.unsealedFile(NEXT), layout.parameterCount());
           crash.reached(CrashMoment.INITIAL_MODEL_SEALED);
           ModelReference initial = reference(0, digest, Optional.empty());

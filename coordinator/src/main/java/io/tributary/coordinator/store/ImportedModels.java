@@ -4,6 +4,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
@@ -61,6 +62,13 @@ public final class ImportedModels {
    * @throws UserErrorException saying what does not, and what to do
    */
   public void require(JobSpec job) {
+    if (job.model().base() != null) {
+      new HomeBases(home).require(job.model().base());
+    }
+    requireInitialWeights(job);
+  }
+
+  private void requireInitialWeights(JobSpec job) {
     if (job.model().initialWeights() != null) {
       ModelDirectory model = find(job);
       try {
@@ -85,7 +93,7 @@ public final class ImportedModels {
       ModelDirectory.write(unsealed, new InitialWeights(layout, job.seed()));
       return;
     }
-    require(job);
+    requireInitialWeights(job);
     ModelDirectory model = find(job);
     ModelDescription description = model.description();
     Layout source = description.config().layout();
@@ -96,9 +104,14 @@ public final class ImportedModels {
     }
   }
 
-  /** Puts the tokenizer of the model that a job starts from beside the job's own models. */
-  void copyTokenizer(JobSpec job, ModelDirectory into) throws IOException {
-    if (job.model().initialWeights() != null) {
+  /**
+   * Puts a job's base model, or the tokenizer of the model that it starts from, beside its own
+   * models.
+   */
+  void equip(JobSpec job, ModelDirectory into) throws IOException {
+    if (job.model().base() != null) {
+      BaseFiles.place(new HomeBases(home).file(job.model().base()), into.path());
+    } else if (job.model().initialWeights() != null) {
       find(job).copyTokenizerTo(into);
     }
   }

@@ -1,0 +1,197 @@
+package io.tributary.common.base;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.Word;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.RoundRules;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.Json;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntSupplier;
+
+/**
+ * The keys of a job that says {@code model.from}, and the defaults that make them a whole job once
+ * the model is known.
+ */
+public final class UnresolvedJob {
+  private static final List<String> MODEL_KEYS =
+      List.of("from", "revision", "tuning", "context-length", "initial-weights", "personal");
+  private static final List<String> ALL_LINEAR =
+      List.of("attention.input", "attention.output", "feedforward.input", "feedforward.output");
+
+  /**
+   * A site's first task includes the base model's transfer, and a large model's step may take
+   * minutes.
+   */
+  private static final long DEADLINE_MILLIS = 4 * 3_600_000L;
+
+  private static final long STALL_MILLIS = 600_000;
+
+  private final ObjectNode keys;
+  private final String source;
+  private final List<String> classes;
+
+  /**
+   * The names of classes as they are written: a tree would turn {@code 01} into 1 and {@code no}
+   * into false.
+   */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  static final class Words {
+    @JsonProperty Words data;
+    @JsonProperty Words label;
+
+    @JsonProperty
+    @JsonDeserialize(contentUsing = Word.class)
+    List<String> classes;
+  }
+
+  private UnresolvedJob(ObjectNode keys, Words data, String source) {
+    this.keys = keys;
+    this.source = source;
+    boolean inLabel = data != null && data.label != null && data.label.classes != null;
+    this.classes = inLabel ? data.label.classes : data == null ? null : data.classes;
+    if (classes != null) {
+      classes.forEach(keys.withObject(inLabel ? "/data/label" : "/data").putArray("classes")::add);
+    }
+    for (Map.Entry<String, JsonNode> stated : keys.get("model").properties()) {
+      if (!MODEL_KEYS.contains(stated.getKey())) {
+        throw refused(
+            "model.%s does not go with model.from, which brings sizes, tokenizer and head (a classifier's follows from data.classes): keys here are %s"
+                .formatted(stated.getKey(), String.join(", ", MODEL_KEYS)));
+      }
+    }
+  }
+
+  /** Reads the text of a job's file; empty if it does not say {@code model.from}. */
+  public static Optional<UnresolvedJob> of(byte[] yaml, String source) {
+    return new String(yaml, StandardCharsets.UTF_8).contains("from")
+            && ConfigReader.readYamlText(yaml, JsonNode.class, source) instanceof ObjectNode keys
+            && keys.path("model").has("from")
+        ? Optional.of(
+            new UnresolvedJob(
+                keys, ConfigReader.readYamlText(yaml, Words.class, source).data, source))
+        : Optional.empty();
+  }
+
+  /** A name on the hub, or a directory. */
+  public String from() {
+    return text("from");
+  }
+
+  /** A branch, tag or commit; null for the main branch. */
+  public String revision() {
+    return keys.get("model").has("revision") ? text("revision") : null;
+  }
+
+  private String text(String key) {
+    JsonNode value = keys.get("model").get(key);
+    if (!value.isTextual() || value.asText().isBlank()) {
+      throw refused(
+          "model.%s is %s but must be a text: put a name there, in quotes if it looks like a number"
+              .formatted(key, value));
+    }
+    return value.asText();
+  }
+
+  /** The classes that the job states, or null. */
+  public List<String> classes() {
+    return classes;
+  }
+
+  /** An error in this job. */
+  public UserErrorException refused(String why) {
+    return UserErrorException.usage(source + ": " + why);
+  }
+
+  /**
+   * The whole job.
+   *
+   * @param pretrained with its base, its head and all its positions
+   * @param answers the classes of that head, or null
+   * @param sites how many there are; asked only if the job states no cohort
+   */
+  public JobSpec resolved(TransformerConfig pretrained, List<String> answers, IntSupplier sites) {
+    ObjectNode job = keys.deepCopy();
+    ObjectNode model = group(job, "model");
+    model.remove(List.of("from", "revision"));
+    fill(
+        model, "context-length", Math.min(pretrained.contextLength(), answers == null ? 256 : 512));
+    if (model.get("context-length").asLong() > pretrained.contextLength()) {
+      throw refused(
+          "model.context-length is %s but %s has %s positions: lower it"
+              .formatted(model.get("context-length"), from(), pretrained.contextLength()));
+    }
+    ObjectNode tuning = group(model, "tuning");
+    fill(tuning, "kind", "lora");
+    if (tuning.get("kind").asText().equals("lora")) {
+      fill(tuning, "rank", 8);
+      fill(tuning, "targets", ALL_LINEAR);
+    }
+    ConfigReader.readJson(ConfigReader.toCanonicalJson(pretrained), ObjectNode.class, source)
+        .properties()
+        .forEach(part -> model.putIfAbsent(part.getKey(), part.getValue()));
+    if (classes == null && answers != null) {
+      fill(group(job, "data"), "classes", answers);
+    }
+    fillLocal(group(job, "local"), tuning.get("kind").asText(), answers != null);
+    fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
+    return ConfigReader.readJson(
+        job.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
+  }
+
+  /** LoRA's customary 0.0002 is too low for the few steps of a federation. */
+  private static void fillLocal(ObjectNode local, String tuning, boolean classifies) {
+    fill(
+        local,
+        "learning-rate",
+        switch (tuning) {
+          case "full" -> 0.00005;
+          case "head-only" -> 0.01;
+          default -> classifies ? 0.001 : 0.002;
+        });
+    fill(local, "batch-size", classifies ? 16 : 4);
+    if (!local.hasNonNull("epochs")) {
+      fill(local, "steps", 10);
+    }
+  }
+
+  /** All sites are asked, and a majority is enough. */
+  private static void fillRound(ObjectNode round, boolean masked, IntSupplier sites) {
+    if (!round.hasNonNull("cohort")) {
+      int least = Math.max(round.path("quorum").asInt(), masked ? PrivacyRules.FEWEST_MEMBERS : 1);
+      int cohort = Math.max(least, Math.min(RoundRules.MAX_COHORT, sites.getAsInt()));
+      round.put("cohort", cohort);
+      fill(round, "quorum", Math.max(least, cohort / 2 + 1));
+    }
+    fill(round, "deadline-millis", DEADLINE_MILLIS);
+    fill(round, "evaluation-deadline-millis", DEADLINE_MILLIS);
+    fill(round, "stall-millis", STALL_MILLIS);
+  }
+
+  private ObjectNode group(ObjectNode parent, String key) {
+    if (!parent.hasNonNull(key)) {
+      return parent.putObject(key);
+    } else if (parent.get(key) instanceof ObjectNode group) {
+      return group;
+    }
+    throw refused(
+        "%s is %s but must be a group of keys, such as tuning: {kind: lora}"
+            .formatted(key, parent.get(key)));
+  }
+
+  private static void fill(ObjectNode group, String key, Object value) {
+    if (!group.hasNonNull(key)) {
+      group.set(key, Json.MAPPER.valueToTree(value));
+    }
+  }
+}

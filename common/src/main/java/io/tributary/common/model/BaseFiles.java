@@ -1,0 +1,126 @@
+package io.tributary.common.model;
+
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Sha256;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.ProviderMismatchException;
+import java.nio.file.attribute.FileTime;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * Where this process finds the files of base models. A file is named by its content, so any copy
+ * serves everyone: homes and model directories offer theirs, and engines ask by digest. That is how
+ * the sites of a process come to share one.
+ */
+public final class BaseFiles {
+  private static final Set<Path> OFFERED = ConcurrentHashMap.newKeySet();
+
+  /** Files that had their digest, with the time of their last change before that. */
+  private static final Map<Path, FileTime> VERIFIED = new ConcurrentHashMap<>();
+
+  private BaseFiles() {}
+
+  /**
+   * Where {@code model.from} leaves base models: below {@code TRIBUTARY_CACHE}, or the user's
+   * cache.
+   */
+  public static Path cache() {
+    return Optional.ofNullable(System.getProperty("tributary.cache"))
+        .map(Path::of)
+        .or(() -> variable("TRIBUTARY_CACHE"))
+        .or(() -> variable("XDG_CACHE_HOME").map(all -> all.resolve("tributary")))
+        .orElseGet(
+            () ->
+                variable("HOME")
+                    .orElseGet(() -> Path.of(System.getProperty("user.home")))
+                    .resolve(".cache/tributary"))
+        .resolve("bases");
+  }
+
+  private static Optional<Path> variable(String name) {
+    return Optional.ofNullable(System.getenv(name)).filter(value -> !value.isBlank()).map(Path::of);
+  }
+
+  /** Makes a file {@code DIGEST.base} known. It is verified before anyone gets it. */
+  public static void offer(Path file) {
+    if (isOnDisk(file)) {
+      OFFERED.add(file.toAbsolutePath().normalize());
+    }
+  }
+
+  /** A file system in memory must not be kept alive from here. */
+  private static boolean isOnDisk(Path file) {
+    return file.getFileSystem().equals(FileSystems.getDefault());
+  }
+
+  /** An undamaged file of a base model, among those offered and in the cache. */
+  public static Optional<Path> find(BaseModel base) {
+    return Stream.concat(
+            OFFERED.stream().filter(file -> file.endsWith(base.digest() + BaseModel.SUFFIX)),
+            Stream.of(base.in(cache())))
+        .filter(file -> holds(file, base))
+        .findFirst();
+  }
+
+  /** The same, or a {@link UserErrorException} that says how to get one. */
+  public static Path locate(BaseModel base) {
+    return find(base)
+        .orElseThrow(
+            () ->
+                UserErrorException.failed(
+                    "the file %s%s of the base model %s is missing or damaged: copy it from a model directory that has it into %s, or name the model by model.from in a job's file again"
+                        .formatted(base.digest(), BaseModel.SUFFIX, base, cache())));
+  }
+
+  /** Whether a file is this base model. It is read only once, unless it changes. */
+  public static boolean holds(Path file, BaseModel base) {
+    try {
+      if (!Files.isRegularFile(file) || Files.size(file) != base.bytes()) {
+        return false;
+      }
+      Path key = file.toAbsolutePath().normalize();
+      boolean remembers = isOnDisk(file) && file.endsWith(base.digest() + BaseModel.SUFFIX);
+      FileTime changed = Files.getLastModifiedTime(file);
+      if (remembers && changed.equals(VERIFIED.get(key))) {
+        return true;
+      }
+      try (InputStream in = Files.newInputStream(file)) {
+        boolean sound = Sha256.hex(in).equals(base.digest());
+        if (sound && remembers) {
+          VERIFIED.put(key, changed);
+        }
+        return sound;
+      }
+    } catch (IOException e) {
+      return false; // as good as none: another copy is looked for, or fetched
+    }
+  }
+
+  /**
+   * Gives a directory a base model's file, durably: as a hard link where that is possible, else as
+   * a copy.
+   */
+  public static void place(Path file, Path directory) throws IOException {
+    Path target = directory.resolve(file.getFileName().toString());
+    if (file.toAbsolutePath().normalize().equals(target.toAbsolutePath().normalize())) {
+      return;
+    }
+    Files.deleteIfExists(target);
+    try {
+      Files.createLink(target, file.toRealPath());
+      DurableFiles.syncDirectory(directory);
+    } catch (UnsupportedOperationException | FileSystemException | ProviderMismatchException e) {
+      DurableFiles.write(target, out -> Files.copy(file, out));
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.tributary.common.model;
+
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
+import java.nio.file.Path;
+
+/**
+ * The frozen pretrained model under a fine-tuning job: one immutable file with the weights,
+ * configuration and tokenizer of its source.
+ *
+ * @param name what {@code model.from} said; for people and for PEFT, since only the digest proves
+ *     anything
+ * @param revision the hub's commit; null for a directory
+ * @param digest SHA-256 of the file
+ * @param bytes its length
+ * @param pooler whether it has BERT's pooler; a classifier trains a new one if not
+ * @param classifier whether it has a trained head for the job's classes
+ */
+public record BaseModel(
+    String name, String revision, String digest, long bytes, boolean pooler, boolean classifier) {
+  /** The largest file: what the wire carries. */
+  public static final long MAX_BYTES = 8L << 30;
+
+  /** What follows the digest in the file's name. */
+  public static final String SUFFIX = ".base";
+
+  private static final int MAX_NAME = 1024;
+
+  /** Checks every value. */
+  public BaseModel {
+    Checks.required("model.base.name", name);
+    Checks.range("the length of model.base.name", name.length(), 1, MAX_NAME);
+    if (revision != null && !revision.matches("[0-9a-f]{40}")) {
+      throw new IllegalArgumentException(
+          "model.base.revision is "
+              + revision
+              + " but must be the 40 hexadecimal digits of a commit");
+    }
+    Checks.digest("model.base.digest", digest, "the SHA-256 of the base model's file");
+    Checks.range("model.base.bytes", bytes, 1, MAX_BYTES);
+  }
+
+  /** Where the file is, or would be, in a directory. */
+  public Path in(Path directory) {
+    return directory.resolve(digest + SUFFIX);
+  }
+
+  @Override
+  public String toString() {
+    return OneLine.of(name) + (revision == null ? "" : " at " + revision.substring(0, 12));
+  }
+}
