@@ -3,7 +3,9 @@ package io.tributary.training;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.finetune.FineTuningEngine;
 
 /**
  * Computes loss and accuracy of batches: adds up cross-entropy and right answers. Of a model that
@@ -23,6 +25,16 @@ final class AnswerEvaluator {
     this.counter = classifier ? new AnswerSums.Counter(config.head().classes()) : null;
     this.answers = classifier ? config.head().classes() : config.vocabularySize();
     this.evaluatedSlots = classifier ? sequences : sequences * config.contextLength();
+  }
+
+  /** Adds what a model answers to a batch. */
+  void add(LanguageModelEngine model, float[] parameters, TokenBatch batch) {
+    if (model instanceof FineTuningEngine sliced) {
+      sliced.logitsAtTargets(
+          parameters, batch, (logits, slot) -> add(logits, 0, batch.target(slot)));
+    } else {
+      add(model.logits(parameters, batch), batch);
+    }
   }
 
   /**

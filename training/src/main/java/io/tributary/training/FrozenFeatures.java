@@ -75,6 +75,7 @@ final class FrozenFeatures implements AutoCloseable {
    */
   static boolean serve(TextModelConfig config) {
     return config instanceof TransformerConfig transformer
+        && config.base() == null
         && config.head().kind() == HeadRules.Kind.CLASSIFICATION
         && transformer.feedForward().kind() != FeedForwardRules.Kind.EXPERTS
         && config.layout().trainableTensors().stream()

@@ -4,6 +4,7 @@ import io.tributary.common.model.RecurrentConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.recurrent.RecurrentEngine;
 import io.tributary.training.samediff.SameDiffEngine;
 
@@ -19,6 +20,9 @@ public final class ModelEngines {
    */
   public static LanguageModelEngine open(
       TextModelConfig config, int batchSize, boolean forTraining) {
+    if (config.base() != null) {
+      return new FineTuningEngine((TransformerConfig) config);
+    }
     return config instanceof RecurrentConfig recurrent
         ? new RecurrentEngine(recurrent, batchSize, forTraining)
         : new SameDiffEngine((TransformerConfig) config, batchSize, forTraining);

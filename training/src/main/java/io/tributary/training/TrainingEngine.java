@@ -217,7 +217,9 @@ public final class TrainingEngine implements AutoCloseable {
     LanguageModelEngine model =
         headOnly
             ? frozen
-            : evaluating.computeIfAbsent(batchSize, size -> engines.open(config, size, false));
+            : config.base() != null
+                ? trainingEngine(batchSize)
+                : evaluating.computeIfAbsent(batchSize, size -> engines.open(config, size, false));
     TokenBatch batch = TokenBatch.of(config, batchSize);
     for (int first = 0; first < examples.count(); first += batchSize) {
       checkNotCancelled.run();
@@ -225,7 +227,7 @@ public final class TrainingEngine implements AutoCloseable {
       for (int i = 0; i < batchSize && first + i < examples.count(); i++) {
         examples.fill(first + i, batch, i);
       }
-      evaluator.add(model.logits(used, batch), batch);
+      evaluator.add(model, used, batch);
       progress.accept(evaluator.evaluation().targetCount());
     }
     return evaluator.evaluation();
@@ -270,8 +272,7 @@ public final class TrainingEngine implements AutoCloseable {
       @Override
       public double loss(int text, RandomGenerator random) {
         AnswerEvaluator evaluator = new AnswerEvaluator(config, 1);
-        texts.fill(
-            text, true, random, one, () -> evaluator.add(model.logits(parameters, one), one));
+        texts.fill(text, true, random, one, () -> evaluator.add(model, parameters, one));
         return evaluator.evaluation().totalLoss() / evaluator.evaluation().targetCount();
       }
     };
@@ -319,6 +320,10 @@ public final class TrainingEngine implements AutoCloseable {
    * any number of examples opens few engines.
    */
   private int evaluationBatch(int examples) {
+    if (config.base()
+        != null) { // nothing is computed for what is absent; progress is told after each
+      return config.head().languageModel() ? EVALUATION_BATCH / 4 : EVALUATION_BATCH;
+    }
     long answers = (long) config.contextLength() * config.vocabularySize();
     int most = (int) Math.max(1, Math.min(EVALUATION_BATCH, MAX_EVALUATION_LOGITS / answers));
     int best = most;
@@ -335,7 +340,8 @@ public final class TrainingEngine implements AutoCloseable {
   }
 
   private LanguageModelEngine trainingEngine(int batchSize) {
-    if (training != null && trainingBatch != batchSize) {
+    // That of a model with a base takes batches of any size, and evaluates too.
+    if (training != null && trainingBatch != batchSize && config.base() == null) {
       training.close();
       training = null;
     }

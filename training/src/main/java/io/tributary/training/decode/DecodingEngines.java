@@ -3,6 +3,7 @@ package io.tributary.training.decode;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.DecodingEngine;
+import io.tributary.training.finetune.FineTunedDecoder;
 import io.tributary.training.samediff.SameDiffDecoder;
 
 /** The engines that texts are continued with. */
@@ -16,13 +17,17 @@ public final class DecodingEngines {
   public static DecodingEngine.Factory cached() {
     return (config, parameters, sequences) ->
         config instanceof TransformerConfig transformer
-            ? new SameDiffDecoder(transformer, parameters, sequences)
+            ? (config.base() == null
+                ? new SameDiffDecoder(transformer, parameters, sequences)
+                : new FineTunedDecoder(transformer, parameters, sequences, true))
             : uncached().open(config, parameters, sequences);
   }
 
   /** Every step computes the whole context anew. */
   public static DecodingEngine.Factory uncached() {
     return (config, parameters, sequences) ->
-        new UncachedDecoder(config, parameters, sequences, ModelEngines::open);
+        config.base() == null
+            ? new UncachedDecoder(config, parameters, sequences, ModelEngines::open)
+            : new FineTunedDecoder((TransformerConfig) config, parameters, sequences, false);
   }
 }

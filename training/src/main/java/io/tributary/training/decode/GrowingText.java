@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /** One text while it grows: its tokens, its bytes, and whether it has ended. */
 final class GrowingText {
-  private final int endOfText;
+  private final TokenText vocabulary;
   private final TokenText.Reader reader;
   private final GenerationSettings settings;
   private final List<Integer> tokens;
@@ -23,7 +23,7 @@ final class GrowingText {
   private Ending ending;
 
   GrowingText(TokenText vocabulary, GenerationSettings settings, int[] prompt) {
-    this.endOfText = vocabulary.endOfText();
+    this.vocabulary = vocabulary;
     this.reader = vocabulary.read(prompt);
     this.settings = settings;
     this.tokens = new ArrayList<>();
@@ -31,7 +31,7 @@ final class GrowingText {
   }
 
   private GrowingText(GrowingText other) {
-    this.endOfText = other.endOfText;
+    this.vocabulary = other.vocabulary;
     this.reader = other.reader.copy();
     this.settings = other.settings;
     this.tokens = new ArrayList<>(other.tokens);
@@ -53,7 +53,7 @@ final class GrowingText {
       throw new IllegalStateException("the text has ended: " + ending);
     }
     tokens.add(token);
-    if (token == endOfText) {
+    if (vocabulary.endsText(token)) {
       ending = Ending.END_OF_TEXT;
       return;
     }

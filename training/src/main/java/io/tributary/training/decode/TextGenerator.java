@@ -2,11 +2,15 @@ package io.tributary.training.decode;
 
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.decode.TokenChoice.BeamSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
+import io.tributary.training.finetune.FineTunedDecoder;
+import io.tributary.training.finetune.MemoryNeed;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Continues texts with a model: the one door to decoding.
@@ -82,6 +86,17 @@ public final class TextGenerator {
         prompts.stream()
             .map(prompt -> reads ? vocabulary.start() : vocabulary.prompt(prompt))
             .toArray(int[][]::new);
+    if (config instanceof TransformerConfig tuned && tuned.base() != null) {
+      long longest =
+          Stream.of(tokens).mapToLong(prompt -> prompt.length).max().orElseThrow()
+              + Math.min(settings.maxTokens(), settings.maxBytes());
+      // A beam search keeps each text's cache twice.
+      MemoryNeed.toGenerate(
+              tuned,
+              tokens.length * (beams == 1 ? 1 : 2 * beams),
+              (int) Math.min(longest, FineTunedDecoder.positions(tuned)))
+          .require(1);
+    }
     try (DecodingEngine engine = engines.open(config, parameters, tokens.length * beams)) {
       if (reads) {
         int[][] sources = prompts.stream().map(vocabulary::source).toArray(int[][]::new);

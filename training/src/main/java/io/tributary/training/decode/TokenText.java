@@ -20,6 +20,11 @@ public interface TokenText {
   /** The token that ends a text, or {@link #NO_TOKEN}. */
   int endOfText();
 
+  /** Whether a token ends a text; a chat model has several. */
+  default boolean endsText(int token) {
+    return token == endOfText();
+  }
+
   /**
    * Begins to read tokens as text.
    *

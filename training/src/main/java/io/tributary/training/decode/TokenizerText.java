@@ -69,6 +69,11 @@ public final class TokenizerText implements TokenText {
   }
 
   @Override
+  public boolean endsText(int token) {
+    return tokenizer.endsText(token);
+  }
+
+  @Override
   public Reader read(int[] before) {
     int[] last = Arrays.copyOfRange(before, Math.max(0, before.length - LOOK_BACK), before.length);
     return new Window(last, last.length);

@@ -3,12 +3,15 @@ package io.tributary.training.export;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.NewTarget;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
 
 /**
  * Takes a model out of this program: into files that Hugging Face's libraries, llama.cpp or DL4J
@@ -31,7 +34,9 @@ public final class ModelExport {
     /** DL4J's own zip of a network. */
     DL4J,
     /** A model of tables or pictures. */
-    ONNX
+    ONNX,
+    /** A LoRA adapter for PEFT, of a model that has a base. */
+    PEFT
   }
 
   private final ModelConfig config;
@@ -52,19 +57,46 @@ public final class ModelExport {
    */
   public static ModelExport plan(
       String name, ModelConfig config, Format format, WeightType type, Path tokenizer) {
+    if (config.base() != null) {
+      return tuned((TransformerConfig) config, null, format, type);
+    }
     ModelConfig plain = adapted(config) ? LoraMerge.merged((TransformerConfig) config) : config;
     Plan plan =
         switch (format) {
           case SAFETENSORS -> HuggingFaceDirectory.plan(plain, type, tokenizer);
           case GGUF -> GgufModel.plan(name, plain, type, tokenizer);
+          case PEFT ->
+              throw UserErrorException.usage(
+                  "a PEFT adapter names its base model, which only a job with model.from has: export this one as safetensors");
           case ONNX -> new OnnxModel(plain, type);
           case DL4J -> Dl4jArchive.plan(plain, type);
         };
     return new ModelExport(config, plan);
   }
 
+  /** The same of a described model, whose classes keep their names where it has a base. */
+  public static ModelExport plan(
+      ModelDescription model, Format format, WeightType type, Path tokenizer) {
+    return model.config().base() == null
+        ? plan(model.run(), model.config(), format, type, tokenizer)
+        : tuned(model.model(), model.classes(), format, type);
+  }
+
+  private static ModelExport tuned(
+      TransformerConfig config, List<String> classes, Format format, WeightType type) {
+    if (format != Format.SAFETENSORS && format != Format.PEFT) {
+      throw UserErrorException.usage(
+          "a model of model.from is not exported as "
+              + format.name().toLowerCase(Locale.ROOT)
+              + ": take safetensors or peft");
+    }
+    return new ModelExport(
+        config, new TunedDirectory(config, classes, type, format == Format.PEFT));
+  }
+
   private static boolean adapted(ModelConfig config) {
     return config instanceof TransformerConfig transformer
+        && config.base() == null
         && transformer.tuning().kind() == TuningRules.Kind.LORA;
   }
 

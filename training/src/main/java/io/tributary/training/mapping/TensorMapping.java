@@ -50,4 +50,7 @@ public interface TensorMapping {
    * @param count rows that theirs has
    */
   void firstRowAdded(String theirs, String ours, int count);
+
+  /** A tensor of theirs that is rightly not read: a mask, an index. */
+  default void ignore(String theirs) {}
 }

@@ -7,6 +7,7 @@ import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.mapping.BertTensors;
+import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.PretrainedImport.Kind;
 import java.util.List;
 import java.util.Map;
@@ -153,7 +154,7 @@ final class BertKind implements Kind {
   }
 
   @Override
-  public void fill(WeightAssembly to, TransformerConfig config) {
+  public void fill(TensorMapping to, TransformerConfig config) {
     tensors.describe(config, to);
     to.ignore(tensors.prefix() + "embeddings.position_ids"); // 0, 1, 2 …
     to.ignore("cls.predictions.decoder.weight"); // the token embedding again

@@ -6,6 +6,7 @@ import io.tributary.common.model.NormRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.mapping.Gpt2Tensors;
+import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.PretrainedImport.Kind;
 import java.util.Map;
 
@@ -62,7 +63,7 @@ final class Gpt2Kind implements Kind {
   }
 
   @Override
-  public void fill(WeightAssembly to, TransformerConfig model) {
+  public void fill(TensorMapping to, TransformerConfig model) {
     Gpt2Tensors.describe(model, prefix, to);
     for (int layer = 0; layer < model.layers(); layer++) {
       to.ignore(prefix + Gpt2Tensors.layer(layer) + "attn.bias"); // the causal mask

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +28,6 @@ final class HuggingFaceConfig {
                   .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                   .streamReadConstraints(
                       StreamReadConstraints.builder()
-                          .maxDocumentLength(MAX_BYTES)
                           .maxNestingDepth(16)
                           .maxNumberLength(64)
                           .build())
@@ -51,7 +51,16 @@ final class HuggingFaceConfig {
    */
   static HuggingFaceConfig read(Path path) {
     try {
-      JsonNode root = JSON.readTree(BoundedFile.read(path, MAX_BYTES));
+      return of(path, BoundedFile.read(path, MAX_BYTES));
+    } catch (IOException e) {
+      throw Malformed.file(path, "cannot be read (" + e.getMessage() + ")", e);
+    }
+  }
+
+  /** The same of a file's content. */
+  static HuggingFaceConfig of(Path path, byte[] content) {
+    try {
+      JsonNode root = JSON.readTree(content);
       if (root == null || !root.isObject()) {
         throw Malformed.file(path, "is not a JSON object");
       }
@@ -65,6 +74,11 @@ final class HuggingFaceConfig {
 
   Path path() {
     return path;
+  }
+
+  /** All keys. */
+  ObjectNode keys() {
+    return (ObjectNode) root;
   }
 
   boolean has(String key) {

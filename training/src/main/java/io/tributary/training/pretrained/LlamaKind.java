@@ -8,6 +8,7 @@ import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.mapping.LlamaTensors;
+import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.PretrainedImport.Kind;
 import java.util.Map;
 
@@ -88,7 +89,7 @@ final class LlamaKind implements Kind {
   }
 
   @Override
-  public void fill(WeightAssembly to, TransformerConfig model) {
+  public void fill(TensorMapping to, TransformerConfig model) {
     LlamaTensors.describe(model, to);
     for (int layer = 0; layer < model.layers(); layer++) {
       // Follows from the base.

@@ -6,6 +6,7 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
@@ -28,9 +29,7 @@ import java.util.function.Supplier;
  * noticed months later, if ever.
  */
 public final class PretrainedImport {
-  private static final int MAX_TOKENIZER_BYTES = 32 << 20;
   private static final String WEIGHTS = "model.safetensors";
-  private static final String SHARDS = "model.safetensors.index.json";
 
   private PretrainedImport() {}
 
@@ -82,18 +81,21 @@ public final class PretrainedImport {
       Path model, Path tokenizer, String name, ImportOptions options) {
     try (OnnxFile onnx = OnnxFile.open(model)) {
       return assemble(
-          model, onnx.tensors(), BertKind.of(onnx), tokenizer, name, options, Optional.empty());
+          model,
+          onnx.tensors(),
+          BertKind.of(onnx),
+          tokenizer,
+          bytes(tokenizer),
+          name,
+          options,
+          Optional.empty());
     }
   }
 
   private static PretrainedModel directory(Path from, String name, ImportOptions options) {
     HuggingFaceConfig config = HuggingFaceConfig.read(from.resolve("config.json"));
-    Path weights = from.resolve(WEIGHTS);
-    if (!Files.exists(weights) && Files.exists(from.resolve(SHARDS))) {
-      throw Malformed.unsupported(
-          from.resolve(SHARDS), "a model in several files is not read: save it as one " + WEIGHTS);
-    }
-    try (TensorFile file = SafetensorsFile.open(weights)) {
+    SourceFiles files = SourceFiles.in(from);
+    try (TensorFile file = files.tensors()) {
       Kind kind = kind(config, file);
       Optional<ClassifierFiles> classifier =
           options.head() == null ? ClassifierFiles.in(from) : Optional.empty();
@@ -102,13 +104,15 @@ public final class PretrainedImport {
           file,
           kind,
           from.resolve(PretrainedModel.TOKENIZER_FILE),
+          files.read(SourceFiles.TOKENIZER),
           name,
           classifier.map(found -> found.in(options)).orElse(options),
           classifier);
     }
   }
 
-  private static Kind kind(HuggingFaceConfig config, TensorFile file) {
+  static Kind kind(HuggingFaceConfig config, TensorFile file) {
+    TiedHead.settle(config, file);
     return config
         .choice(
             "model_type",
@@ -125,12 +129,15 @@ public final class PretrainedImport {
       TensorFile file,
       Kind kind,
       Path tokenizerFile,
+      byte[] tokenizerContent,
       String name,
       ImportOptions options,
       Optional<ClassifierFiles> classifier) {
     String digest;
     int tokens;
-    try (TextTokenizer tokenizer = HuggingFaceTextTokenizer.open(tokenizerFile)) {
+    try (TextTokenizer tokenizer =
+        HuggingFaceTextTokenizer.open(
+            tokenizerFile, TokenizerFile.of(tokenizerFile, tokenizerContent), List.of())) {
       digest = tokenizer.digest();
       tokens = tokenizer.vocabularySize();
     }
@@ -155,7 +162,7 @@ public final class PretrainedImport {
         name,
         config,
         assembly.weights(),
-        builtIn ? Optional.empty() : Optional.of(bytes(tokenizerFile, digest)),
+        builtIn ? Optional.empty() : Optional.of(tokenizerContent),
         fresh,
         assembly.unused());
   }
@@ -169,7 +176,7 @@ public final class PretrainedImport {
         : Set.of();
   }
 
-  private static TransformerConfig configuration(
+  static TransformerConfig configuration(
       Path described, Kind kind, String digest, ImportOptions options) {
     try {
       return kind.config(options, digest);
@@ -179,13 +186,9 @@ public final class PretrainedImport {
     }
   }
 
-  private static byte[] bytes(Path tokenizer, String digest) {
+  private static byte[] bytes(Path tokenizer) {
     try {
-      byte[] bytes = BoundedFile.read(tokenizer, MAX_TOKENIZER_BYTES);
-      if (!digest.equals(TokenizerFile.digest(bytes))) {
-        throw Malformed.file(tokenizer, "it was changed while it was read");
-      }
-      return bytes;
+      return BoundedFile.read(tokenizer, TokenizerFile.MAX_BYTES);
     } catch (IOException e) {
       throw Malformed.file(tokenizer, "cannot be read (" + e.getMessage() + ")", e);
     }
@@ -205,7 +208,7 @@ public final class PretrainedImport {
      */
     TransformerConfig config(ImportOptions options, String tokenizer);
 
-    /** Reads every tensor of the file to its place. */
-    void fill(WeightAssembly assembly, TransformerConfig config);
+    /** Tells the place of every tensor of the file. */
+    void fill(TensorMapping to, TransformerConfig config);
   }
 }

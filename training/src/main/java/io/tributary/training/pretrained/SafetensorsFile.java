@@ -88,13 +88,20 @@ final class SafetensorsFile {
    * @throws UserErrorException naming the file and what is wrong with it
    */
   static TensorFile open(Path path) {
+    return open(path, 0, Long.MAX_VALUE);
+  }
+
+  /** The same of one that lies within another file, from a byte on and at most so long. */
+  static TensorFile open(Path path, long start, long bytes) {
     FileChannel channel = null;
     try {
       if (!Files.isRegularFile(path)) {
         throw Malformed.file(path, "is not a file");
       }
       channel = FileChannel.open(path, StandardOpenOption.READ);
-      TensorFile file = new TensorFile(path, channel, header(path, channel));
+      TensorFile file =
+          new TensorFile(
+              path, channel, header(path, channel, start, Math.min(bytes, channel.size() - start)));
       channel = null;
       return file;
     } catch (JsonProcessingException e) {
@@ -117,14 +124,15 @@ final class SafetensorsFile {
     }
   }
 
-  private static Map<String, StoredTensor> header(Path path, FileChannel channel)
-      throws IOException {
-    long size = channel.size();
+  private static Map<String, StoredTensor> header(
+      Path path, FileChannel channel, long start, long size) throws IOException {
     if (size < LENGTH_BYTES) {
       throw Malformed.file(path, "has " + size + " bytes, too few for a safetensors file");
     }
     long length =
-        read(channel, 0, LENGTH_BYTES).order(ByteOrder.LITTLE_ENDIAN).getLong(0); // unsigned there
+        read(channel, start, LENGTH_BYTES)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .getLong(0); // unsigned there
     if (length < 2 || length > MAX_HEADER_BYTES) {
       throw Malformed.file(
           path,
@@ -138,8 +146,8 @@ final class SafetensorsFile {
           path, "the header is said to have " + length + " bytes but the file has " + size);
     }
     long dataStart = LENGTH_BYTES + length;
-    byte[] json = read(channel, LENGTH_BYTES, (int) length).array();
-    SafetensorsFile reader = new SafetensorsFile(path, dataStart, size - dataStart);
+    byte[] json = read(channel, start + LENGTH_BYTES, (int) length).array();
+    SafetensorsFile reader = new SafetensorsFile(path, start + dataStart, size - dataStart);
     try (JsonParser parser = JSON.createParser(json)) {
       return reader.tensors(parser);
     }

@@ -8,8 +8,12 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -21,7 +25,8 @@ final class TensorFile implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 * 1024;
 
   private final Path path;
-  private final FileChannel channel;
+  private final List<FileChannel> channels = new ArrayList<>();
+  private final Map<String, FileChannel> channelOf = new HashMap<>();
   private final Map<String, StoredTensor> tensors;
   private final ByteBuffer buffer =
       ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
@@ -29,8 +34,35 @@ final class TensorFile implements AutoCloseable {
   /** Takes over an open channel. */
   TensorFile(Path path, FileChannel channel, Map<String, StoredTensor> tensors) {
     this.path = path;
-    this.channel = channel;
-    this.tensors = tensors;
+    this.tensors = new LinkedHashMap<>(tensors);
+    channels.add(channel);
+    tensors.keySet().forEach(name -> channelOf.put(name, channel));
+  }
+
+  /** Takes over another shard of the same model. */
+  void add(TensorFile shard) {
+    channels.addAll(shard.channels);
+    channelOf.putAll(shard.channelOf);
+    shard.tensors.forEach(
+        (name, tensor) -> {
+          if (tensors.put(name, tensor) != null) {
+            throw Malformed.file(
+                shard.path, "tensor " + Malformed.shown(name) + " is in another shard too");
+          }
+        });
+  }
+
+  /** From now on a tensor has another name. */
+  void rename(String name, String other) {
+    tensors.put(other, tensors.remove(name));
+    channelOf.put(other, channelOf.remove(name));
+  }
+
+  /** Reads some values of a tensor, in the order of the file. */
+  void readValues(String name, long first, float[] into, int count) {
+    StoredTensor tensor = require(name);
+    Objects.checkFromIndexSize(first, count, tensor.size());
+    copy(name, tensor, first, into, Placement.vector(0, count));
   }
 
   Path path() {
@@ -88,7 +120,7 @@ final class TensorFile implements AutoCloseable {
     if (tensor.size() != where.size()) {
       throw new IllegalArgumentException(name + " has " + shape + " but goes to " + where);
     }
-    copy(name, tensor, target, where);
+    copy(name, tensor, 0, target, where);
   }
 
   /**
@@ -98,7 +130,7 @@ final class TensorFile implements AutoCloseable {
    * @throws io.tributary.common.config.UserErrorException as {@link #read}
    */
   void readRows(String name, float[] target, Placement where) {
-    copy(name, requireRows(name, where.rows(), where.columns()), target, where);
+    copy(name, requireRows(name, where.rows(), where.columns()), 0, target, where);
   }
 
   private RuntimeException wrongShape(String name, StoredTensor tensor, String expected) {
@@ -124,18 +156,18 @@ final class TensorFile implements AutoCloseable {
     return tensor;
   }
 
-  private void copy(String name, StoredTensor tensor, float[] target, Placement where) {
+  private void copy(String name, StoredTensor tensor, long first, float[] target, Placement where) {
     if (where.last() >= target.length || where.offset() < 0) {
       throw new IllegalArgumentException(where + " lies outside " + target.length + " values");
     }
     int width = tensor.type().bytes();
-    long at = 0;
-    long end = where.size();
+    long at = first;
+    long end = first + where.size();
     int row = 0;
     int column = 0;
     while (at < end) {
       int values = (int) Math.min(BUFFER_BYTES / width, end - at);
-      fill(tensor.offset() + at * width, values * width);
+      fill(channelOf.get(name), tensor.offset() + at * width, values * width);
       for (int i = 0; i < values; i++) {
         float value = tensor.type().at(buffer, i * width);
         if (!Float.isFinite(value)) {
@@ -153,7 +185,7 @@ final class TensorFile implements AutoCloseable {
     }
   }
 
-  private void fill(long from, int bytes) {
+  private void fill(FileChannel channel, long from, int bytes) {
     buffer.clear().limit(bytes);
     try {
       while (buffer.hasRemaining()) {
@@ -169,7 +201,9 @@ final class TensorFile implements AutoCloseable {
   @Override
   public void close() {
     try {
-      channel.close();
+      for (FileChannel channel : channels) {
+        channel.close();
+      }
     } catch (IOException e) {
       throw new IllegalStateException("closing a file that was only read", e);
     }

@@ -118,8 +118,8 @@ final class WeightAssembly implements TensorMapping {
     written.merge(to, (long) values.length, Long::sum);
   }
 
-  /** Marks a tensor as rightly not read: a mask, an index. */
-  void ignore(String name) {
+  @Override
+  public void ignore(String name) {
     used.add(name);
   }
 

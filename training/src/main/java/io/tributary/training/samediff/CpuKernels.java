@@ -2,14 +2,12 @@ package io.tributary.training.samediff;
 
 import io.tributary.common.model.NormRules;
 import io.tributary.training.engine.ComputeThreads;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
+import io.tributary.training.engine.GeluTable;
+import io.tributary.training.engine.OpenBlas;
 import java.nio.FloatBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.DoubleUnaryOperator;
 import java.util.function.IntConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -76,27 +74,6 @@ final class CpuKernels {
    * several times as long to prepare that call as the call takes.
    */
   private static final class Products {
-    private static final int ROW_MAJOR = 101;
-    private static final int AS_IT_IS = 111;
-    private static final int TRANSPOSED = 112;
-
-    /** Found by its name: a build for CUDA has no OpenBLAS, and never comes here. */
-    private static final MethodHandle SGEMM = sgemm();
-
-    private static MethodHandle sgemm() {
-      try {
-        return MethodHandles.publicLookup()
-            .findStatic(
-                Class.forName("org.bytedeco.openblas.global.openblas_nolapack"),
-                "cblas_sgemm",
-                MethodType.fromMethodDescriptorString(
-                    "(IIIIIIF*I*IF*I)V".replace("*", FloatPointer.class.descriptorString()),
-                    FloatPointer.class.getClassLoader()));
-      } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("ND4J's backend for a CPU came without OpenBLAS", e);
-      }
-    }
-
     /** For A·B or A·Bᵀ of equal stacks (B, H, …), and for the gradients of both factors. */
     static Optional<Runnable> of(DynamicCustomOp op, List<INDArray> in, List<INDArray> out) {
       INDArray a = in.get(0);
@@ -143,12 +120,10 @@ final class CpuKernels {
       int rows = (int) c.size(2);
       int columns = (int) c.size(3);
       int inner = (int) a.size(turnA ? 2 : 3);
-      return i -> {
-        try {
-          SGEMM.invokeExact(
-              ROW_MAJOR,
-              turnA ? TRANSPOSED : AS_IT_IS,
-              turnB ? TRANSPOSED : AS_IT_IS,
+      return i ->
+          OpenBlas.gemm(
+              turnA,
+              turnB,
               rows,
               columns,
               inner,
@@ -160,10 +135,6 @@ final class CpuKernels {
               0f,
               cs[i],
               columns);
-        } catch (Throwable e) {
-          throw new IllegalStateException("OpenBLAS cannot multiply", e);
-        }
-      };
     }
 
     private static FloatPointer[] matrices(INDArray stack) {
@@ -317,66 +288,34 @@ final class CpuKernels {
     }
   }
 
-  /**
-   * GELU is x · Φ(x). Φ and GELU's slope stand in tables, between whose entries a line is drawn:
-   * that is within 3e-7 of both. Beyond ±8 they are 0 and 1.
-   */
+  /** GELU in a graph. */
   static final class Gelu {
-    private static final int EDGE = 8;
-    private static final int STEPS_A_UNIT = 1_024;
-    private static final int MIDDLE = EDGE * STEPS_A_UNIT;
-    private static final float INSIDE = EDGE - 1f / STEPS_A_UNIT;
+    static final Gelu BY_ERF = new Gelu(GeluTable.BY_ERF);
+    static final Gelu BY_TANH = new Gelu(GeluTable.BY_TANH);
 
-    /** Φ is the normal distribution. */
-    static final Gelu BY_ERF = new Gelu(x -> StrictMath.exp(-x * x / 2) / Math.sqrt(2 * Math.PI));
+    private final GeluTable table;
 
-    /** Φ is (1 + tanh(s · (x + c·x³))) / 2. */
-    static final Gelu BY_TANH =
-        new Gelu(
-            x -> {
-              double cubic = FeedForwardLayers.GELU_CUBIC * x * x;
-              double tanh = StrictMath.tanh(FeedForwardLayers.GELU_SCALE * x * (1 + cubic));
-              return (1 - tanh * tanh) * FeedForwardLayers.GELU_SCALE * (1 + 3 * cubic) / 2;
-            });
-
-    private final float[] gate = new float[2 * MIDDLE];
-    private final float[] slope = new float[gate.length];
-
-    /** Integrates Φ's derivative, by Simpson's rule. */
-    private Gelu(DoubleUnaryOperator density) {
-      double step = 1.0 / STEPS_A_UNIT;
-      double sum = 0;
-      for (int i = 2; i < gate.length; i++) {
-        double x = (i - MIDDLE) * step;
-        double here = density.applyAsDouble(x);
-        sum +=
-            step
-                / 6
-                * (density.applyAsDouble(x - step)
-                    + 4 * density.applyAsDouble(x - step / 2)
-                    + here);
-        gate[i] = (float) sum;
-        slope[i] = (float) (sum + x * here);
-      }
+    private Gelu(GeluTable table) {
+      this.table = table;
     }
 
     SDVariable of(SDVariable x) {
-      return new Gated(gate, x, x).outputVariable();
+      return new Gated(false, x, x).outputVariable();
     }
 
     /** A factor times a table's value at x. */
     private final class Gated extends HostOp {
-      private final float[] table;
+      private final boolean bySlope;
 
-      Gated(float[] table, SDVariable x, SDVariable factor) {
+      Gated(boolean bySlope, SDVariable x, SDVariable factor) {
         super(x, factor);
-        this.table = table;
+        this.bySlope = bySlope;
       }
 
       @Override
       public List<SDVariable> doDiff(List<SDVariable> gradients) {
         return List.of(
-            new Gated(slope, arg(0), gradients.get(0)).outputVariable()); // by both inputs at once
+            new Gated(true, arg(0), gradients.get(0)).outputVariable()); // by both inputs at once
       }
 
       @Override
@@ -396,38 +335,10 @@ final class CpuKernels {
                 int n = Math.min(PIECE, to - at);
                 xs.get(at, x, 0, n);
                 factors.get(at, factor, 0, n);
-                multiply(table, x, below, above, factor, n);
+                table.multiply(bySlope, x, below, above, factor, n);
                 out.put(at, factor, 0, n);
               }
             });
-      }
-    }
-
-    /**
-     * Casts between float and int cost more than all the rest: adding 2^23 rounds without one. The
-     * table is read in a loop of its own, so that Java computes the others with vectors.
-     */
-    private static void multiply(
-        float[] table, float[] x, float[] below, float[] above, float[] factor, int n) {
-      for (int i = 0; i < n; i++) {
-        x[i] = Math.max(-INSIDE, Math.min(INSIDE, x[i]));
-      }
-      for (int i = 0; i < n; i++) {
-        float steps = x[i] * STEPS_A_UNIT;
-        float entry = (steps - 0.5f) + (0x1p23f + MIDDLE);
-        below[i] = entry;
-        x[i] = steps - (entry - (0x1p23f + MIDDLE));
-      }
-      lookUp(table, below, 1, above, n);
-      lookUp(table, below, 0, below, n);
-      for (int i = 0; i < n; i++) {
-        factor[i] *= below[i] + x[i] * (above[i] - below[i]);
-      }
-    }
-
-    private static void lookUp(float[] table, float[] entries, int next, float[] values, int n) {
-      for (int i = 0; i < n; i++) {
-        values[i] = table[(Float.floatToRawIntBits(entries[i]) + next) & (table.length - 1)];
       }
     }
   }

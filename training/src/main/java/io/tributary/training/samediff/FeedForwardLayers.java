@@ -3,13 +3,12 @@ package io.tributary.training.samediff;
 import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.engine.GeluTable;
 import org.nd4j.autodiff.samediff.SDVariable;
 
 /** The feed-forward of every kind, from normed rows to what is added to them. */
 final class FeedForwardLayers {
   // GELU by tanh (Hendrycks and Gimpel, 2016), the form GPT-2 uses.
-  static final double GELU_SCALE = 0.7978845608028654; // √(2/π)
-  static final double GELU_CUBIC = 0.044715;
 
   private final GraphParts parts;
   private final TransformerConfig config;
@@ -62,7 +61,7 @@ final class FeedForwardLayers {
     if (CpuKernels.serve(x.dataType())) {
       return CpuKernels.Gelu.BY_TANH.of(x);
     }
-    SDVariable slope = x.mul(x).mul(GELU_SCALE * GELU_CUBIC).add(GELU_SCALE);
+    SDVariable slope = x.mul(x).mul(GeluTable.SCALE * GeluTable.CUBIC).add(GeluTable.SCALE);
     return TrainingOps.tanh(x.mul(slope)).add(1.0).mul(x.mul(0.5));
   }
 }

@@ -29,6 +29,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   private final TokenizerFile file;
   private final int[] prefix;
   private final int[] suffix;
+  private List<Integer> ends = List.of();
 
   private HuggingFaceTextTokenizer(HuggingFaceTokenizer tokenizer, TokenizerFile file) {
     this.tokenizer = tokenizer;
@@ -60,6 +61,27 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
     } catch (IOException | RuntimeException e) {
       throw TokenizerFile.failed(path, String.valueOf(e.getMessage()), e);
     }
+  }
+
+  /**
+   * Opens a file that was checked by {@link TokenizerFile#of}.
+   *
+   * @param path named where something is wrong
+   * @param ends further tokens that end a text
+   */
+  public static HuggingFaceTextTokenizer open(Path path, TokenizerFile file, List<Integer> ends) {
+    try {
+      HuggingFaceTextTokenizer opened = of(file);
+      opened.ends = List.copyOf(ends);
+      return opened;
+    } catch (IOException | RuntimeException e) {
+      throw TokenizerFile.failed(path, String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  @Override
+  public boolean endsText(int id) {
+    return id == special().end() || ends.contains(id);
   }
 
   static HuggingFaceTextTokenizer of(TokenizerFile file) throws IOException {

@@ -38,6 +38,11 @@ public interface TextTokenizer extends AutoCloseable {
   /** The tokens that stand for no text. */
   SpecialTokens special();
 
+  /** Whether a token ends a text; a chat model has several. */
+  default boolean endsText(int id) {
+    return id == special().end();
+  }
+
   /** What this tokenizer puts before every text that stands alone, such as {@code [CLS]}. */
   int[] prefix();
 

@@ -181,7 +181,7 @@ class PretrainedRefusalTest {
     Path config = HuggingFaceFiles.gpt2("").write(directory, HuggingFaceFiles.GPT2);
     Files.delete(config.resolve("model.safetensors"));
     Files.writeString(config.resolve("model.safetensors.index.json"), "{}");
-    refuses(directory, ImportOptions.DEFAULTS, "a model in several files is not read");
+    refuses(directory, ImportOptions.DEFAULTS, "weight_map is missing");
   }
 
   @Test

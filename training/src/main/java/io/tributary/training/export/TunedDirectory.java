@@ -1,0 +1,149 @@
+package io.tributary.training.export;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
+import io.tributary.common.store.NewTarget;
+import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.tokens.SpecialTokens;
+import io.tributary.training.tokens.TokenizerFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A model with a base, back as it came: the source's configuration, tokenizer and chat template,
+ * with merged weights or with a PEFT adapter.
+ *
+ * @param classes the names of a classifier's answers; null for a language model, or if they are not
+ *     known
+ */
+record TunedDirectory(
+    TransformerConfig config, List<String> classes, WeightType type, boolean asAdapter)
+    implements ModelExport.Plan {
+  private static final String CONFIG = "config.json";
+  private static final String TOKENIZER_CONFIG = "tokenizer_config.json";
+
+  TunedDirectory {
+    if (asAdapter && config.tuning().kind() != TuningRules.Kind.LORA) {
+      throw UserErrorException.usage(
+          "model.tuning.kind is "
+              + config.tuning().kind()
+              + " but a PEFT adapter needs lora: export as safetensors");
+    }
+  }
+
+  @Override
+  public boolean directory() {
+    return true;
+  }
+
+  @Override
+  public void write(float[] weights, Path out) throws IOException {
+    try (Checkpoint base = Checkpoint.of(config.base())) {
+      TunedTensors tensors = new TunedTensors(base, config, weights);
+      NewTarget.directory(
+          out,
+          directory -> {
+            for (Map.Entry<String, byte[]> file : smallFiles(base).entrySet()) {
+              Files.createDirectories(directory.resolve(file.getKey()).getParent());
+              DurableFiles.write(directory.resolve(file.getKey()), file.getValue());
+            }
+            if (asAdapter) {
+              HuggingFaceDirectory.write(
+                  directory.resolve("adapter_config.json"), adapterConfig(base, tensors));
+            }
+            DurableFiles.write(
+                directory.resolve(asAdapter ? "adapter_model.safetensors" : "model.safetensors"),
+                file ->
+                    SafetensorsOutput.write(
+                        file, asAdapter ? tensors.adapter() : tensors.merged(), type));
+          });
+    }
+  }
+
+  private Map<String, byte[]> smallFiles(Checkpoint base) throws IOException {
+    Map<String, byte[]> files = base.smallFiles();
+    ObjectNode model = keys(files, CONFIG);
+    model.putArray("architectures").add(base.family().architecture(config.head()));
+    // Loaded as the source's bfloat16, much of a small change would be rounded away.
+    String numbers = type == WeightType.F32 ? "float32" : "float16";
+    model.put("dtype", numbers).put("torch_dtype", numbers);
+    model.remove(
+        List.of("id2label", "label2id", "num_labels", "_num_labels", "problem_type", "auto_map"));
+    if (config.head().languageModel()) {
+      model.put("tie_word_embeddings", config.head().tied());
+    } else {
+      model.put("problem_type", "single_label_classification");
+      for (int id = 0; id < config.head().classes(); id++) {
+        String name = classes == null ? "LABEL_" + id : classes.get(id);
+        model.withObjectProperty("id2label").put(Integer.toString(id), name);
+        model.withObjectProperty("label2id").put(name, id);
+      }
+      files.remove("generation_config.json");
+      if (config.causal()) {
+        namePadding(base.tokenizer(), model, files);
+      }
+    }
+    if (asAdapter) { // with these, transformers and sentence-transformers would look for whole
+                     // weights here
+      files
+          .keySet()
+          .removeIf(
+              name ->
+                  name.equals(CONFIG) || name.matches("modules.json|.*sentence.*|1_Pooling/.*"));
+    }
+    files.put(
+        asAdapter ? "base_config.json" : CONFIG,
+        model.toPrettyString().getBytes(StandardCharsets.UTF_8));
+    return files;
+  }
+
+  /**
+   * In a batch, transformers finds a text's last token by the padding behind it, and GPT-2 has no
+   * token for that.
+   */
+  private static void namePadding(
+      TokenizerFile tokenizer, ObjectNode model, Map<String, byte[]> files) throws IOException {
+    int pad =
+        tokenizer.special().pad() == SpecialTokens.NONE
+            ? tokenizer.special().end()
+            : tokenizer.special().pad();
+    if (tokenizer.added().containsKey(pad)) {
+      model.put("pad_token_id", pad);
+      ObjectNode settings =
+          keys(files, TOKENIZER_CONFIG)
+              .put("pad_token", tokenizer.added().get(pad))
+              .put("padding_side", "right");
+      files.put(TOKENIZER_CONFIG, settings.toPrettyString().getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  private static ObjectNode keys(Map<String, byte[]> files, String name) throws IOException {
+    return files.containsKey(name)
+        ? Json.MAPPER.readValue(files.get(name), ObjectNode.class)
+        : Json.MAPPER.createObjectNode();
+  }
+
+  private Map<String, Object> adapterConfig(Checkpoint base, TunedTensors tensors) {
+    Map<String, Object> keys = new LinkedHashMap<>();
+    keys.put("peft_type", "LORA");
+    keys.put("task_type", config.head().languageModel() ? "CAUSAL_LM" : "SEQ_CLS");
+    keys.put("base_model_name_or_path", config.base().name());
+    keys.put("revision", config.base().revision());
+    keys.put("r", config.tuning().rank());
+    keys.put("lora_alpha", config.tuning().alpha());
+    keys.put("fan_in_fan_out", base.family() == Checkpoint.Family.GPT2);
+    keys.put("inference_mode", true);
+    keys.put("modules_to_save", config.head().languageModel() ? null : tensors.modulesToSave());
+    keys.put("target_modules", tensors.targetModules());
+    return keys;
+  }
+}

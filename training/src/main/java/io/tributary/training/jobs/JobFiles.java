@@ -1,0 +1,131 @@
+package io.tributary.training.jobs;
+
+import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.training.hub.Hub;
+import io.tributary.training.hub.Snapshot;
+import io.tributary.training.pretrained.BaseImport;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Reads jobs as people write them. {@code model.from} is resolved here, once, into sizes and the
+ * digest of a base model; the resolved job is what is signed and offered, so no site ever contacts
+ * a hub. Every other job is read as by {@link JobSpec#read}.
+ */
+public final class JobFiles {
+  /** The cohort where neither job nor caller knows the sites. */
+  public static final int DEFAULT_SITES = 2;
+
+  /** A branch is looked up once in a process, so that all runs of a sweep have one model. */
+  private static final Map<String, Snapshot> FETCHED = new ConcurrentHashMap<>();
+
+  private static volatile Consumer<String> progress = line -> {};
+
+  private JobFiles() {}
+
+  /** Names who is told, many times a second, how far this process's downloads are. */
+  public static void reportTo(Consumer<String> listener) {
+    progress = listener;
+  }
+
+  /** Reads a job's file. */
+  public static JobSpec read(Path file) {
+    return read(file, () -> DEFAULT_SITES);
+  }
+
+  /**
+   * The same; {@code sites} is asked for their number if a job with {@code model.from} states no
+   * cohort.
+   */
+  public static JobSpec read(Path file, IntSupplier sites) {
+    return read(
+        ConfigReader.bytesOf(file), file.toAbsolutePath().getParent(), file.toString(), sites);
+  }
+
+  /**
+   * Reads the text of a job's file.
+   *
+   * @param directory where a relative {@code model.from} is looked for before the working directory
+   * @param source how messages call the text
+   */
+  public static JobSpec fromYaml(String yaml, Path directory, String source) {
+    return read(yaml.getBytes(StandardCharsets.UTF_8), directory, source, () -> DEFAULT_SITES);
+  }
+
+  private static JobSpec read(byte[] yaml, Path directory, String source, IntSupplier sites) {
+    UnresolvedJob job = UnresolvedJob.of(yaml, source).orElse(null);
+    if (job == null) {
+      return ConfigReader.readYamlText(yaml, JobSpec.class, source);
+    }
+    BaseImport base =
+        local(job, directory).map(found -> fromDirectory(job, found)).orElseGet(() -> fromHub(job));
+    return job.resolved(base.model(), base.classes(), sites);
+  }
+
+  private static Optional<Path> local(UnresolvedJob job, Path directory) {
+    try {
+      return Stream.of(directory.resolve(job.from()), Path.of(job.from()))
+          .filter(Files::isDirectory)
+          .findFirst();
+    } catch (InvalidPathException e) {
+      return Optional.empty(); // and no name on the hub either, which is said then
+    }
+  }
+
+  private static BaseImport fromHub(UnresolvedJob job) {
+    if (!Hub.isName(job.from())) {
+      throw job.refused(
+          "model.from is %s, which is no directory and no name on the Hugging Face hub: write OWNER/MODEL, or the path of a directory with config.json"
+              .formatted(job.from()));
+    }
+    String key = job.from() + "@" + job.revision();
+    boolean fetches = !FETCHED.containsKey(key);
+    Snapshot snapshot =
+        FETCHED.computeIfAbsent(
+            key,
+            any ->
+                Hub.fromEnvironment()
+                    .fetch(
+                        job.from(),
+                        job.revision(),
+                        (file, done, total) ->
+                            progress.accept(
+                                "downloads %s: %d of %d MB"
+                                    .formatted(file, done / 1_000_000, total / 1_000_000)),
+                        BaseImport::requireSupported));
+    if (fetches) {
+      progress.accept("checks " + job.from());
+    }
+    return BaseImport.of(snapshot.directory(), job.from(), snapshot.commit(), job.classes());
+  }
+
+  private static BaseImport fromDirectory(UnresolvedJob job, Path directory) {
+    if (job.revision() != null) {
+      throw job.refused(
+          "model.revision is stated but model.from is the directory "
+              + directory
+              + ": leave it out");
+    }
+    ModelDirectory ours = ModelDirectory.at(directory);
+    if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {
+      return MergedBase.of(ours, job.from(), job.classes());
+    } else if (Files.exists(directory.resolve("adapter_config.json"))
+        || !Files.exists(directory.resolve("config.json"))) {
+      throw job.refused(
+          "model.from is the directory %s, which holds no whole model: name one with config.json and safetensors (merge an adapter first), or a model of Tributary's"
+              .formatted(directory));
+    }
+    return BaseImport.of(directory, job.from(), null, job.classes());
+  }
+}

@@ -1,0 +1,38 @@
+package io.tributary.training.jobs;
+
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.ScratchDirectory;
+import io.tributary.training.export.ModelExport;
+import io.tributary.training.export.WeightType;
+import io.tributary.training.pretrained.BaseImport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Makes a base model of one of our own models, with all that was trained merged in. */
+public final class MergedBase {
+  private MergedBase() {}
+
+  /** As {@link BaseImport#of} does of a Hugging Face directory. */
+  public static BaseImport of(ModelDirectory ours, String name, List<String> classes) {
+    ModelDescription description = ours.description();
+    try (ScratchDirectory scratch = ScratchDirectory.create("base").unforced()) {
+      Path merged = scratch.path().resolve("merged");
+      ModelExport.plan(
+              description,
+              ModelExport.Format.SAFETENSORS,
+              WeightType.F32,
+              ours.path().resolve(ModelDirectory.TOKENIZER_FILE))
+          .write(ours.weights(description), merged);
+      return BaseImport.of(merged, name, null, classes);
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "%s cannot be merged into a base model (%s): make room in the temporary directory"
+              .formatted(ours.path(), OneLine.of(e)),
+          e);
+    }
+  }
+}

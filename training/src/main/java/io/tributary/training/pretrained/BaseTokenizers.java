@@ -1,0 +1,45 @@
+package io.tributary.training.pretrained;
+
+import io.tributary.common.model.BaseFiles;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.tokens.HuggingFaceTextTokenizer;
+import io.tributary.training.tokens.TextTokenizer;
+import io.tributary.training.tokens.TokenizerFile;
+import java.nio.file.Path;
+import java.util.function.Function;
+
+/** The tokenizers that travel in base models. */
+public final class BaseTokenizers {
+  private static String keptDigest;
+  private static TextTokenizer kept;
+
+  private BaseTokenizers() {}
+
+  /**
+   * Opens a model's tokenizer: that of its base, or without one as {@link TextTokenizer#open} does.
+   */
+  public static TextTokenizer open(TextModelConfig model, Path file) {
+    return model.base() == null ? TextTokenizer.open(model, file) : open(model.base());
+  }
+
+  private static TextTokenizer open(BaseModel base) {
+    SourceFiles files = SourceFiles.packedIn(BaseFiles.locate(base));
+    TokenizerFile tokenizer = StatedTokens.tokenizer(files);
+    return HuggingFaceTextTokenizer.open(
+        files.path(SourceFiles.TOKENIZER), tokenizer, StatedTokens.ids(files, tokenizer, "eos"));
+  }
+
+  /** Lends a tokenizer that stays open for the next caller: a simulation has thousands of sites. */
+  public static synchronized <T> T with(BaseModel base, Function<TextTokenizer, T> work) {
+    if (!base.digest().equals(keptDigest)) {
+      TextTokenizer opened = open(base);
+      if (kept != null) {
+        kept.close();
+      }
+      kept = opened;
+      keptDigest = base.digest();
+    }
+    return work.apply(kept);
+  }
+}

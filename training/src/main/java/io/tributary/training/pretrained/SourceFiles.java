@@ -1,0 +1,252 @@
+package io.tributary.training.pretrained;
+
+import io.tributary.common.config.OneLine;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.training.tokens.TokenizerFile;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The files of a Hugging Face model that are ever read: safetensors, JSON and the tokenizer's
+ * texts. They lie in a directory, or packed in the one file of a base model:
+ *
+ * <pre>
+ * "TRIBUTARY BASE 1\n", int32 count, count × (uint16 length, name, int64 bytes), then the contents
+ * </pre>
+ *
+ * Numbers are big-endian and files are in the order of their names, so that equal models have equal
+ * digests.
+ */
+final class SourceFiles {
+  static final String CONFIG = "config.json";
+  static final String TOKENIZER = ModelDirectory.TOKENIZER_FILE;
+  static final String TOKENIZER_CONFIG = "tokenizer_config.json";
+
+  private static final String WEIGHTS = "model.safetensors";
+  private static final String INDEX = WEIGHTS + ".index.json";
+  private static final List<String> SMALL =
+      List.of(
+          CONFIG,
+          TOKENIZER,
+          TOKENIZER_CONFIG,
+          "special_tokens_map.json",
+          "added_tokens.json",
+          "vocab.txt",
+          "vocab.json",
+          "merges.txt",
+          "generation_config.json",
+          "chat_template.jinja",
+          "modules.json",
+          "sentence_bert_config.json",
+          "config_sentence_transformers.json",
+          "1_Pooling/config.json");
+  private static final Pattern SHARD = Pattern.compile("\\w[\\w.-]{0,200}\\.safetensors");
+  private static final byte[] MAGIC = "TRIBUTARY BASE 1\n".getBytes(StandardCharsets.US_ASCII);
+  private static final int MAX_FILES = 512;
+
+  private record Slice(Path file, long start, long bytes) {}
+
+  private final Path place;
+  private final SortedMap<String, Slice> slices = new TreeMap<>();
+  private byte[] madeTokenizer; // where the source has only a vocabulary
+
+  private SourceFiles(Path place) {
+    this.place = place;
+  }
+
+  /** Those of a directory. */
+  static SourceFiles in(Path directory) {
+    SourceFiles files = new SourceFiles(directory);
+    SMALL.stream()
+        .filter(name -> name.equals(CONFIG) || Files.exists(directory.resolve(name)))
+        .forEach(files::add);
+    shards(directory).forEach(files::add);
+    return files;
+  }
+
+  private void add(String name) {
+    Path file = place.resolve(name);
+    if (!Files.isRegularFile(file)) {
+      throw Malformed.file(file, "is not a file");
+    }
+    slices.put(name, new Slice(file, 0, file.toFile().length()));
+  }
+
+  private static Set<String> shards(Path directory) {
+    if (Files.exists(directory.resolve(WEIGHTS))) {
+      return Set.of(WEIGHTS);
+    } else if (!Files.exists(directory.resolve(INDEX))) {
+      if (Stream.of("pytorch_model.bin", "pytorch_model.bin.index.json")
+          .map(directory::resolve)
+          .anyMatch(Files::exists)) {
+        throw Malformed.unsupported(
+            directory,
+            "its weights are a pickle (pytorch_model.bin), which can run code and is never read: save them as safetensors, by save_pretrained of transformers");
+      }
+      return Set.of(WEIGHTS); // which is then reported as missing
+    }
+    HuggingFaceConfig index = HuggingFaceConfig.read(directory.resolve(INDEX));
+    Set<String> names = new TreeSet<>();
+    index.group("weight_map").node().forEach(name -> names.add(name.asText()));
+    if (names.isEmpty()
+        || names.size() > MAX_FILES - SMALL.size()
+        || !names.stream().allMatch(SHARD.asMatchPredicate())) {
+      throw index.refused(
+          "weight_map",
+          "it must name 1 to " + (MAX_FILES - SMALL.size()) + " files NAME.safetensors beside it");
+    }
+    return names;
+  }
+
+  /**
+   * Those of a base model's file. Their names are checked, because an export writes files by them.
+   */
+  static SourceFiles packedIn(Path file) {
+    SourceFiles files = new SourceFiles(file);
+    try (FileChannel channel = FileChannel.open(file)) {
+      DataInputStream in = new DataInputStream(Channels.newInputStream(channel));
+      int count = Arrays.equals(in.readNBytes(MAGIC.length), MAGIC) ? in.readInt() : 0;
+      if (count < 1 || count > MAX_FILES) {
+        throw Malformed.unsupported(
+            file, "it is no base model of format 1: use the version of tributary that made it");
+      }
+      Map<String, Long> sizes = new LinkedHashMap<>();
+      for (int i = 0; i < count; i++) {
+        sizes.put(in.readUTF(), in.readLong());
+      }
+      long at = channel.position();
+      for (Map.Entry<String, Long> each : sizes.entrySet()) {
+        if (!(SMALL.contains(each.getKey()) || SHARD.matcher(each.getKey()).matches())
+            || each.getValue() < 0
+            || each.getValue() > channel.size() - at) {
+          throw Malformed.file(
+              file, "its entry " + Malformed.shown(each.getKey()) + " is unknown or cut off");
+        }
+        files.slices.put(each.getKey(), new Slice(file, at, each.getValue()));
+        at += each.getValue();
+      }
+      if (at != channel.size() || files.slices.size() == files.small().size()) {
+        throw Malformed.file(file, "its entries do not add up to a model");
+      }
+    } catch (IOException e) {
+      throw Malformed.file(file, "cannot be read (" + OneLine.of(e) + ")", e);
+    }
+    return files;
+  }
+
+  /**
+   * Writes the file of a base model, which always has a {@code tokenizer.json}, and returns its
+   * length.
+   */
+  long pack(OutputStream to) throws IOException {
+    byte[] tokenizer = read(TOKENIZER);
+    SortedMap<String, Slice> all = new TreeMap<>(slices);
+    all.put(TOKENIZER, new Slice(place, 0, tokenizer.length));
+    DataOutputStream header = new DataOutputStream(to);
+    header.write(MAGIC);
+    header.writeInt(all.size());
+    for (Map.Entry<String, Slice> each : all.entrySet()) {
+      header.writeUTF(each.getKey());
+      header.writeLong(each.getValue().bytes());
+    }
+    for (Map.Entry<String, Slice> each : all.entrySet()) {
+      if (each.getKey().equals(TOKENIZER)) {
+        to.write(tokenizer);
+      } else if (Files.copy(each.getValue().file(), to) != each.getValue().bytes()) {
+        throw Malformed.file(each.getValue().file(), "it was changed while it was read");
+      }
+    }
+    return header.size() + all.values().stream().mapToLong(Slice::bytes).sum();
+  }
+
+  /** Equal as long as no file is changed. */
+  String fingerprint() {
+    return slices.values().stream()
+        .map(
+            slice ->
+                slice.file().toAbsolutePath()
+                    + " "
+                    + slice.bytes()
+                    + " "
+                    + slice.file().toFile().lastModified())
+        .toList()
+        .toString();
+  }
+
+  /** The names of all files but the weights. */
+  List<String> small() {
+    return SMALL.stream().filter(this::has).toList();
+  }
+
+  boolean has(String name) {
+    return slices.containsKey(name);
+  }
+
+  /** How messages call a file. */
+  Path path(String name) {
+    return place.resolve(name);
+  }
+
+  /** The content of a small file. */
+  byte[] read(String name) {
+    Slice slice = slices.get(name);
+    if (slice == null && name.equals(TOKENIZER)) {
+      if (madeTokenizer == null) {
+        madeTokenizer = VocabularyTokenizer.of(this);
+      }
+      return madeTokenizer;
+    } else if (slice == null || slice.bytes() > TokenizerFile.MAX_BYTES) {
+      throw Malformed.file(
+          path(name), "is missing, or has more than " + TokenizerFile.MAX_BYTES + " bytes");
+    }
+    try (FileChannel channel = FileChannel.open(slice.file())) {
+      ByteBuffer content = ByteBuffer.allocate((int) slice.bytes());
+      DurableFiles.readFully(channel, slice.start(), content, slice.file());
+      return content.array();
+    } catch (IOException e) {
+      throw Malformed.file(path(name), "cannot be read (" + OneLine.of(e) + ")", e);
+    }
+  }
+
+  /** The keys of a JSON file; none if there is no such file. */
+  HuggingFaceConfig json(String name) {
+    return HuggingFaceConfig.of(path(name), has(name) ? read(name) : new byte[] {'{', '}'});
+  }
+
+  /** Opens the tensors of all shards. */
+  TensorFile tensors() {
+    List<Slice> shards =
+        slices.keySet().stream().filter(SHARD.asMatchPredicate()).map(slices::get).toList();
+    TensorFile all = open(shards.get(0));
+    try {
+      shards.subList(1, shards.size()).forEach(shard -> all.add(open(shard)));
+      return all;
+    } catch (RuntimeException e) {
+      all.close();
+      throw e;
+    }
+  }
+
+  private static TensorFile open(Slice shard) {
+    return SafetensorsFile.open(shard.file(), shard.start(), shard.bytes());
+  }
+}

@@ -1,0 +1,304 @@
+package io.tributary.training.finetune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.runtime.MemoryLimits;
+import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.engine.DecodingEngine;
+import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.export.ModelExport;
+import io.tributary.training.export.WeightType;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.ImportOptions;
+import io.tributary.training.pretrained.PretrainedImport;
+import io.tributary.training.pretrained.PretrainedModel;
+import io.tributary.training.pretrained.TinyCheckpoints;
+import io.tributary.training.samediff.SameDiffDecoder;
+import io.tributary.training.samediff.SameDiffEngine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.DoubleUnaryOperator;
+import java.util.stream.IntStream;
+import org.bytedeco.javacpp.Pointer;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FineTuningEngineTest {
+  private static final String CLASSES = ", data: {classes: [a, b, c]}";
+
+  @TempDir static Path directory;
+
+  @BeforeAll
+  static void writeCheckpoints() throws IOException {
+    for (String family : List.of("bert", "gpt2", "llama")) {
+      TinyCheckpoints.write(family, directory.resolve(family));
+    }
+  }
+
+  private static TransformerConfig model(Object from, String tuning, String data) {
+    return (TransformerConfig)
+        JobFiles.fromYaml(
+                "{name: a, rounds: 1, model: {from: '%s', context-length: 150, tuning: %s}%s}"
+                    .formatted(from, tuning, data),
+                directory,
+                "the job")
+            .modelConfig();
+  }
+
+  private static List<TransformerConfig> allKinds() {
+    return List.of(
+        model("llama", "{kind: lora}", ""),
+        model("llama", "{kind: lora, targets: [head]}", ""),
+        model("llama", "{kind: full}", CLASSES),
+        model("llama", "{kind: head-only}", ""),
+        model("gpt2", "{kind: lora}", CLASSES),
+        model("gpt2", "{kind: full}", ""),
+        model("gpt2", "{kind: bias-only}", ""),
+        model("bert", "{kind: lora}", CLASSES),
+        model("bert", "{kind: full}", CLASSES),
+        model("bert", "{kind: head-only}", CLASSES));
+  }
+
+  /** A sequence's tokens follow from its length. */
+  private static TokenBatch batch(TransformerConfig config, int... lengths) {
+    TokenBatch batch = TokenBatch.of(config, lengths.length);
+    for (int s = 0; s < lengths.length; s++) {
+      int[] tokens = new SplittableRandom(lengths[s]).ints(lengths[s] + 1L, 0, 256).toArray();
+      if (config.head().languageModel()) {
+        batch.setWindow(s, tokens);
+      } else if (lengths[s] > 0) {
+        for (int i = 0; i < lengths[s]; i++) {
+          batch.setInput(s, i, tokens[i]);
+        }
+        batch.setLabel(s, lengths[s] % 3);
+      }
+    }
+    return batch;
+  }
+
+  private static float[] gradient(LanguageModelEngine engine, float[] weights, TokenBatch batch) {
+    float[] gradient = new float[weights.length];
+    assertThat(engine.lossAndGradient(weights, batch, gradient)).isPositive();
+    return gradient;
+  }
+
+  private static void assertClose(float[] found, float[] expected, double bound) {
+    assertThat(found.length).isEqualTo(expected.length);
+    assertThat(
+            IntStream.range(0, found.length)
+                .mapToDouble(i -> Math.abs(found[i] - expected[i]))
+                .max()
+                .orElseThrow())
+        .isLessThan(bound);
+  }
+
+  @Test
+  void packedMicroBatchesGiveTheGradientOfSameDiffOnThePaddedBatch() {
+    for (String family : List.of("gpt2", "llama")) {
+      TransformerConfig config = model(family, "{kind: full}", "");
+      PretrainedModel whole =
+          PretrainedImport.read(
+              directory.resolve(family), new ImportOptions(null, null, null, 150, false, 0));
+      TokenBatch batch = batch(config, 150, 1, 0, 70, 129);
+      try (FineTuningEngine ours = new FineTuningEngine(config);
+          SameDiffEngine graph = new SameDiffEngine(whole.config(), 5, true)) {
+        assertClose(
+            gradient(ours, InitialWeights.create(config.layout(), 0), batch),
+            gradient(graph, whole.weights(), batch),
+            1e-6);
+      }
+    }
+  }
+
+  @Test
+  void everyTensorsGradientIsTheSlopeOfTheLoss() {
+    for (TransformerConfig config : allKinds()) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      TokenBatch batch = batch(config, 9, 1, 5);
+      try (FineTuningEngine engine = new FineTuningEngine(config)) {
+        float[] gradient = gradient(engine, weights, batch);
+        for (TensorSpec tensor : config.layout().tensors()) {
+          double[] direction = new SplittableRandom(3).doubles(tensor.size(), -1, 1).toArray();
+          int first = (int) tensor.offset();
+          DoubleUnaryOperator loss =
+              step -> {
+                float[] moved = weights.clone();
+                for (int i = 0; i < direction.length; i++) {
+                  moved[first + i] += (float) (step * direction[i]);
+                }
+                return engine.lossAndGradient(moved, batch, new float[moved.length]);
+              };
+          double slope = (loss.applyAsDouble(1e-3) - loss.applyAsDouble(-1e-3)) / 2e-3;
+          assertThat(
+                  IntStream.range(0, direction.length)
+                      .mapToDouble(i -> direction[i] * gradient[first + i])
+                      .sum())
+              .as("%s of %s", tensor.name(), config.base())
+              .isCloseTo(slope, within(1e-3 + 0.01 * Math.abs(slope)));
+        }
+      }
+    }
+  }
+
+  @Test
+  void whatAnEngineDidBeforeChangesNoBit() {
+    for (TransformerConfig config : allKinds()) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      float[] spoilt = weights.clone();
+      Arrays.fill(spoilt, Float.NaN);
+      try (FineTuningEngine engine = new FineTuningEngine(config)) {
+        float[] first = gradient(engine, weights, batch(config, 7, 1, 65));
+        assertThat(
+                engine.lossAndGradient(spoilt, batch(config, 150, 100), new float[weights.length]))
+            .isNaN();
+        assertThat(gradient(engine, weights, batch(config, 7, 1, 65))).isEqualTo(first);
+      }
+    }
+  }
+
+  @Test
+  void severalThreadsAndThePathForGpusAgreeWithOneThread() {
+    for (TransformerConfig config :
+        List.of(
+            model("llama", "{kind: lora}", ""),
+            model("gpt2", "{kind: full}", ""),
+            model("bert", "{kind: lora}", CLASSES))) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      TokenBatch batch = batch(config, 150, 106, 1);
+      try (FineTuningEngine blas = new FineTuningEngine(config);
+          FineTuningEngine device = new FineTuningEngine(config, new DeviceProducts())) {
+        float[] expected = gradient(blas, weights, batch);
+        assertClose(gradient(device, weights, batch), expected, 1e-4);
+        ComputeThreads.use(3);
+        assertClose(gradient(blas, weights, batch), expected, 1e-4);
+      } finally {
+        ComputeThreads.use(1);
+      }
+    }
+  }
+
+  @Test
+  void aMergedExportAnswersAsTheTunedModelDidWithItsTrainedHead(@TempDir Path exports)
+      throws IOException {
+    for (TransformerConfig config : allKinds()) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      Path out = Files.createTempDirectory(exports, "merged");
+      ModelExport.plan("a", config, ModelExport.Format.SAFETENSORS, WeightType.F32, out)
+          .write(weights, out);
+      TransformerConfig again = model(out, "{kind: lora}", "");
+      try (FineTuningEngine tuned = new FineTuningEngine(config);
+          FineTuningEngine merged = new FineTuningEngine(again)) {
+        assertClose(
+            merged.logits(InitialWeights.create(again.layout(), 0), batch(again, 20, 4)),
+            tuned.logits(weights, batch(config, 20, 4)),
+            1e-4);
+      }
+    }
+  }
+
+  @Test
+  void generationEqualsThatOfTheMergedModelBeyondTheContextAndThroughBeams(@TempDir Path exports)
+      throws IOException {
+    for (String family : List.of("gpt2", "llama")) {
+      TransformerConfig config = model(family, "{kind: lora}", "");
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      ModelExport.plan("a", config, ModelExport.Format.SAFETENSORS, WeightType.F32, exports)
+          .write(weights, exports.resolve(family));
+      PretrainedModel merged =
+          PretrainedImport.read(exports.resolve(family), ImportOptions.DEFAULTS);
+      SplittableRandom random = new SplittableRandom(1);
+      int[][] prompts =
+          IntStream.of(155, 1, 140)
+              .mapToObj(length -> random.ints(length, 0, 256).toArray())
+              .toArray(int[][]::new);
+      try (DecodingEngine ours = new FineTunedDecoder(config, weights, 3, true);
+          DecodingEngine graph = new SameDiffDecoder(merged.config(), merged.weights(), 3)) {
+        assertClose(ours.prefill(prompts), graph.prefill(prompts), 1e-3);
+        for (int step = 0; step < 80; step++) {
+          if (step > 70) {
+            ours.reorder(new int[] {2, 0, 0});
+            graph.reorder(new int[] {2, 0, 0});
+          }
+          int[] tokens = random.ints(3, 0, 256).toArray();
+          assertClose(ours.step(tokens), graph.step(tokens), 1e-3);
+        }
+      }
+    }
+  }
+
+  @Test
+  void jobsOnOneBaseShareItsWeights() {
+    try (FrozenWeights one = FrozenWeights.of(model("gpt2", "{kind: lora}", ""));
+        FrozenWeights other = FrozenWeights.of(model("gpt2", "{kind: bias-only}", CLASSES))) {
+      assertThat(one.get(ModelTensors.TOKEN_EMBEDDING))
+          .isNotNull()
+          .isSameAs(other.get(ModelTensors.TOKEN_EMBEDDING));
+    }
+  }
+
+  @Test
+  void sizesThatAreNotTheBasesAreRefused() {
+    TransformerConfig other = model("gpt2", "{kind: lora}", "").edit().heads(2).build();
+    assertThatThrownBy(() -> new FineTuningEngine(other))
+        .hasMessageContaining("not those of the base model gpt2");
+  }
+
+  @Test
+  void theEstimateCoversTheMemoryThatALargeBatchTakes() {
+    for (TransformerConfig config : allKinds()) {
+      MemoryNeed need = MemoryNeed.of(config);
+      Products products = Products.open();
+      long before = Pointer.totalBytes();
+      try (FineTuningEngine engine = new FineTuningEngine(config, products)) {
+        assertThat(
+                gradient(
+                    engine,
+                    TinyCheckpoints.shaken(config.layout(), 5),
+                    batch(config, 150, 106, 150, 150, 150, 150)))
+            .isNotEmpty();
+        assertThat(Pointer.totalBytes() - before)
+            .isLessThan(need.sharedBytes() + need.nativeBytes());
+      }
+    }
+  }
+
+  @Test
+  void whatCannotFitIsRefusedWithTheNeedAndTheLimit() {
+    MemoryNeed need = new MemoryNeed("it", 500L << 20, 300L << 20, 50L << 20);
+    long gib = 1L << 30;
+    need.require(1, new MemoryLimits(2 * gib, gib, gib));
+    assertThatThrownBy(() -> need.require(1, new MemoryLimits(gib, gib, gib)))
+        .hasMessageContaining(
+            "needs 1201 MiB of memory but this machine or container has 1024 MiB");
+    assertThatThrownBy(() -> need.require(2, new MemoryLimits(2 * gib, gib, gib)))
+        .hasMessageContainingAll("1101 MiB", "TRIBUTARY_MEMORY", "--workers");
+  }
+
+  @Test
+  void theExponentialIsWithinRoundingOfJavas() {
+    double[] xs = new SplittableRandom(1).doubles(20_000, -20, 20).map(x -> (float) x).toArray();
+    float[] values = new float[xs.length];
+    for (int i = 0; i < xs.length; i++) {
+      values[i] = (float) xs[i];
+    }
+    Vectors.exp(values, values.length);
+    assertThat(
+            IntStream.range(0, xs.length)
+                .mapToDouble(i -> Math.abs(values[i] / Math.exp(xs[i]) - 1))
+                .max()
+                .orElseThrow())
+        .isLessThan(1e-5);
+  }
+}
