@@ -273,9 +273,9 @@ public final class ClientCore {
       total = task.get().total;
     } else if (connection.isEmpty()) {
       doing = ClientStatus.Doing.CONNECTING;
-    } else if (state instanceof ClientTask.State.Receiving receiving) {
+    } else if (task.flatMap(ClientTask::download).isPresent()) {
       doing = ClientStatus.Doing.RECEIVING;
-      ChunkSet lacking = receiving.download().lacking();
+      ChunkSet lacking = task.get().download().orElseThrow().lacking();
       total = lacking.size();
       done = total - lacking.cardinality();
     } else {
@@ -369,7 +369,21 @@ public final class ClientCore {
     }
   }
 
+  private void endIfBudgetRefuses() {
+    tasks
+        .refusalByBudget()
+        .filter(any -> setup.untilDone())
+        .ifPresent(
+            why ->
+                end(
+                    new AgentEnding(
+                        AgentEnding.Kind.REFUSED,
+                        "site " + setup.site() + " refuses the job: " + why)));
+  }
+
   private void checkWaits() {
+    endIfBudgetRefuses(); // an offer that waited for its base model is answered later
+
     tasks.masks.ifPresent(SiteMasks::sweep);
     endIfNothingIsOwed();
     if (link != null) {
@@ -539,20 +553,13 @@ public final class ClientCore {
       switch (message.getMessageCase()) {
         case TASK_OFFER -> {
           tasks.offered(message.getTaskOffer());
-          tasks
-              .refusalByBudget()
-              .filter(any -> setup.untilDone())
-              .ifPresent(
-                  why ->
-                      end(
-                          new AgentEnding(
-                              AgentEnding.Kind.REFUSED,
-                              "site " + setup.site() + " refuses the job: " + why)));
+          endIfBudgetRefuses();
         }
         case JOB_NEWS -> {
           consent.heard(message.getJobNews());
           tasks.reconsider();
         }
+        case BASE_OFFER -> tasks.baseOffered(message.getBaseOffer());
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());
         case TASK_OUTCOME -> {
           TaskOutcome outcome = message.getTaskOutcome();

@@ -91,6 +91,11 @@ interface ClientStorage {
     return Optional.empty();
   }
 
+  /** Where base models are received; empty where the process has them already. */
+  default Optional<BaseCache> bases() {
+    return Optional.empty();
+  }
+
   /** Reads an offered job. */
   default JobSpec job(byte[] json) {
     return JobSpec.fromJson(json);

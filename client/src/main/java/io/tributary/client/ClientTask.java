@@ -1,8 +1,11 @@
 package io.tributary.client;
 
 import io.tributary.client.train.LocalEvaluation;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.TaskOffer;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -28,6 +31,13 @@ final class ClientTask {
   sealed interface State {
     /** The offer is being checked. */
     record Offered() implements State {}
+
+    /**
+     * The offer waits for its base model, without whose tokenizer nothing can be planned. The
+     * download is null until the manifest is here.
+     */
+    record ReceivingBase(TaskOffer offer, BaseModel base, ModelDownload download)
+        implements State {}
 
     /** The model is not whole yet. */
     record Receiving(TaskOrder order, ModelDownload download) implements State {}
@@ -105,6 +115,26 @@ final class ClientTask {
    */
   boolean mayBeCommitted() {
     return state instanceof State.UpdateReady && commitSent;
+  }
+
+  /** What it is receiving: its model, or before that its base model. */
+  Optional<ModelDownload> download() {
+    return Optional.ofNullable(
+        state instanceof State.Receiving model
+            ? model.download()
+            : state instanceof State.ReceivingBase base ? base.download() : null);
+  }
+
+  /** The download that takes the chunks of this key; on any thread. */
+  Optional<ModelDownload> download(TaskId key) {
+    State now = state;
+    if (now instanceof State.ReceivingBase lacks
+        && key.equals(TaskId.ofBase(lacks.base().digest()))) {
+      return Optional.ofNullable(lacks.download());
+    }
+    return now instanceof State.Receiving receives && key.equals(id)
+        ? Optional.of(receives.download())
+        : Optional.empty();
   }
 
   /** Whether its work is worth something in a later round. */

@@ -13,6 +13,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
@@ -27,6 +28,7 @@ import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
+import io.tributary.common.wire.v1.BaseOffer;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.RefusalCode;
@@ -260,7 +262,7 @@ final class ClientTasks {
       return;
     }
     long now = ports.clock().millis();
-    if (told.state instanceof State.Receiving) {
+    if (told.state instanceof State.Receiving || told.state instanceof State.ReceivingBase) {
       if (now - lastChunkMillis > setup.sessionBounds().replyMillis()) {
         giveUp("no new chunk of the model");
       }
@@ -483,6 +485,11 @@ final class ClientTasks {
   }
 
   private void answer(ClientTask task, Manifest model) {
+    if (task.state instanceof State.ReceivingBase) {
+      lastChunkMillis = ports.clock().millis();
+      connection.send(ClientMessages.baseRequest(task.id, null));
+      return;
+    }
     if (!(task.state instanceof State.Refused)) {
       ChunkSet lacking = ChunkSet.none(model.chunkCount());
       if (task.state instanceof State.Receiving receives) {
@@ -508,6 +515,11 @@ final class ClientTasks {
               why -> {
                 throw new TaskRefusedException(why);
               });
+      Optional<BaseModel> base = admission.lackingBase(offer.getJobJson().toByteArray());
+      if (base.isPresent()) {
+        task.state = new State.ReceivingBase(offer, base.get(), null);
+        return;
+      }
       TaskOrder order =
           admission.admit(
               task.id,
@@ -547,6 +559,74 @@ final class ClientTasks {
     }
   }
 
+  /** The manifest of the base model that the task at hand waits for. */
+  void baseOffered(BaseOffer offer) {
+    ClientTask task = told;
+    if (task == null
+        || task != current
+        || !task.id.equals(TaskId.fromProto(offer.getKey()))
+        || !(task.state instanceof State.ReceivingBase lacks)) {
+      return;
+    }
+    task.download().ifPresent(earlier -> closeQuietly(task, earlier));
+    if (offer.getManifest().getTotalBytes() != lacks.base().bytes()) {
+      refuse(
+          task,
+          "the coordinator's file of the base model is missing or damaged: its log says what to do");
+      tell(task);
+      return;
+    }
+    try {
+      ModelDownload download =
+          storage
+              .bases()
+              .orElseThrow()
+              .receive(
+                  lacks.base(),
+                  Manifest.fromProto(offer.getManifest(), setup.limits()),
+                  () -> agentThread.execute(() -> baseReceived(task)));
+      task.state = new State.ReceivingBase(lacks.offer(), lacks.base(), download);
+      LOG.info(
+          "task={} receives the base model {}: lacks {}",
+          task.id,
+          lacks.base(),
+          download.lacking());
+      lastChunkMillis = ports.clock().millis();
+      receiving = task;
+      if (download.complete()) {
+        baseReceived(task);
+      } else {
+        connection.send(ClientMessages.baseRequest(task.id, download.lacking()));
+      }
+    } catch (IOException e) {
+      cannotStore(task, e);
+      tell(task);
+    }
+  }
+
+  private void baseReceived(ClientTask task) {
+    if (task != current
+        || !(task.state instanceof State.ReceivingBase lacks)
+        || lacks.download() == null
+        || !lacks.download().complete()) {
+      return;
+    }
+    useful = true;
+    closeQuietly(task, lacks.download());
+    Manifest model = Manifest.fromProto(lacks.offer().getModel(), setup.limits());
+    try {
+      storage.bases().orElseThrow().keep(lacks.base());
+      begin(task, lacks.offer(), model);
+    } catch (TaskRefusedException e) {
+      refuse(task, e.getMessage());
+    } catch (IOException e) {
+      cannotStore(task, e);
+    }
+    if (connection != null && told == task) {
+      answer(task, model);
+    }
+  }
+
   /**
    * A chunk of a model has come; on the connection's event loop.
    *
@@ -554,11 +634,12 @@ final class ClientTasks {
    */
   void chunk(TaskId id, int index, ByteBuf data) {
     ClientTask into = receiving;
-    if (into == null || !into.id.equals(id) || !(into.state instanceof State.Receiving receives)) {
+    Optional<ModelDownload> download = into == null ? Optional.empty() : into.download(id);
+    if (download.isEmpty()) {
       return; // of a task that was taken back while its chunks were under way
     }
     try {
-      if (receives.download().accept(index, data)) {
+      if (download.get().accept(index, data)) {
         lastChunkMillis = ports.clock().millis();
       }
     } catch (IOException e) {
@@ -575,8 +656,8 @@ final class ClientTasks {
   }
 
   private void modelFailed(ClientTask task, IOException cause) {
-    if (task == current && task.state instanceof State.Receiving receives) {
-      closeQuietly(task, receives.download());
+    if (task == current && task.download().isPresent()) {
+      closeQuietly(task, task.download().get());
       cannotStore(task, cause);
       tell(task);
     }
@@ -925,9 +1006,8 @@ final class ClientTasks {
     }
     ClientTask released = current;
     current = null;
-    if (released.state instanceof State.Receiving receives) {
-      closeQuietly(released, receives.download());
-    } else if (released.state instanceof State.Working working) {
+    released.download().ifPresent(download -> closeQuietly(released, download));
+    if (released.state instanceof State.Working working) {
       working.ticket().cancel();
     }
   }

@@ -14,6 +14,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TextModelConfig;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -163,13 +164,18 @@ public record DataReport(
   private static String tokenizerOf(SiteData data, JobSpec job) {
     return job != null
             && job.modelConfig() instanceof TextModelConfig
-            && data.by(job.model().textConfig().tokenizer()).isPresent()
+            && (job.model().base() != null
+                ? BaseFiles.find(job.model().base()).isPresent()
+                : data.by(job.model().textConfig().tokenizer()).isPresent())
         ? job.model().textConfig().tokenizer()
         : data.tokenizer();
   }
 
   private static TokenizedTexts counted(SiteData data, JobSpec job) {
-    return data.by(tokenizerOf(data, job)).orElseThrow();
+    return (job != null && job.model().base() != null
+            ? data.readBy(job.model().textConfig())
+            : data.by(tokenizerOf(data, job)))
+        .orElseThrow();
   }
 
   private static DataForJob forJob(SiteConfig site, JobSpec job, SiteData data) {

@@ -7,6 +7,8 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseFiles;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -210,6 +212,12 @@ final class FinishedModels {
       throw new IOException("its weights are not those that the signed log names");
     }
     trainer.equip(known.job, directory.path());
+    BaseModel base = known.job.model().base();
+    if (base != null) {
+      BaseFiles.place(
+          new BaseCache(home.bases()).has(base) ? base.in(home.bases()) : BaseFiles.locate(base),
+          directory.path());
+    }
     Path scaling = home.scaling(run);
     ModelConfig config =
         Files.exists(scaling)

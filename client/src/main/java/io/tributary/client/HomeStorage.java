@@ -236,6 +236,11 @@ final class HomeStorage implements ClientStorage {
         });
   }
 
+  @Override
+  public Optional<BaseCache> bases() {
+    return Optional.of(new BaseCache(home.bases()));
+  }
+
   ReceiptStore receipts() {
     return receipts;
   }

@@ -103,12 +103,12 @@ final class ModelCache {
   }
 
   /** A model that is received into its file here. */
-  private static final class Download implements ModelDownload {
+  static final class Download implements ModelDownload {
     private final ChunkSpool spool;
     private final Runnable whole;
     private boolean open = true; // guarded by this
 
-    private Download(ChunkSpool spool, Runnable whole) {
+    Download(ChunkSpool spool, Runnable whole) {
       this.spool = spool;
       this.whole = whole;
     }

@@ -27,6 +27,7 @@ import java.util.random.RandomGenerator;
  *   threads                     how many train, twice, a line each: a flipped bit changes one
  *   id                          {@link #id}
  *   models/                     spools of received models, by digest: see {@link ModelCache}
+ *   bases/                      frozen pretrained models, by digest: see {@link BaseCache}
  *   outbox/                     the update that waits for its receipt: see {@link Outbox}
  *   outbox/RUN/                 that of a private run, until its round is over
  *   masks/RUN                   the key of a masked run: see {@link MaskFile}
@@ -87,6 +88,11 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Where finished models are kept; made with the first. */
   Path finished() {
     return models.resolveSibling("finished");
+  }
+
+  /** Where base models are kept; made with the first. */
+  Path bases() {
+    return models.resolveSibling("bases");
   }
 
   /** Where the state of a job is kept. */

@@ -49,7 +49,7 @@ import java.util.stream.Stream;
  * @param leastSum refuses jobs without masks, and masked ones with a smaller quorum
  * @param repeatMasked allows a model again from which a masked round was published; default false
  * @param jobs the only ones that are taken: digests, or names with {@code *} for any text
- * @param models likewise: presets, or digests of models or of their programs
+ * @param models likewise: presets, or digests of models, of their programs or of their base models
  * @param maxRounds most updates for one job
  * @param maxBytes of all updates for one job
  * @param maxHours of training and evaluating for one job
@@ -192,7 +192,7 @@ public record SitePolicy(
         return Optional.of("this site's policy.columns does not allow " + others);
       }
     }
-    long bytes = modelBytes(job);
+    long bytes = modelBytes(job) + (job.model().base() == null ? 0 : job.model().base().bytes());
     return bytes > maxModelBytes
         ? Optional.of(
             "the model has %s bytes but this site's policy.max-model-bytes is %s"
@@ -212,7 +212,10 @@ public record SitePolicy(
         && !allows(
             models,
             Objects.toString(job.model().preset(), ""),
-            List.of(modelDigest(job), external == null ? "" : external.program()))) {
+            List.of(
+                modelDigest(job),
+                external == null ? "" : external.program(),
+                job.model().base() == null ? "" : job.model().base().digest()))) {
       why = "this site's policy.models has neither the model's preset nor its digest";
     } else if (job.algorithmUsed() instanceof QFedAvg && !lets(JobSpec.TRAINING_METRICS.get(0))) {
       why =

@@ -11,14 +11,17 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -38,6 +41,8 @@ final class TaskAdmission {
   private final LocalTrainer trainer;
   private final ClientStorage storage;
   private final PrivacyAccount account;
+  private byte[] lastJson;
+  private JobSpec lastJob;
 
   TaskAdmission(SiteSetup setup, LocalTrainer trainer, ClientStorage storage) {
     this.setup = setup;
@@ -82,8 +87,40 @@ final class TaskAdmission {
     }
   }
 
+  /**
+   * The base model that must come before an offer can be admitted; none if the site refuses the job
+   * anyway.
+   */
+  Optional<BaseModel> lackingBase(byte[] jobJson) {
+    JobSpec job;
+    try {
+      job = job(jobJson);
+      if (job.model().base() == null || setup.policy().objectionToModel(job).isPresent()) {
+        return Optional.empty();
+      }
+    } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
+      return Optional.empty(); // admit says why
+    }
+    return storage
+        .bases()
+        .filter(bases -> !bases.has(job.model().base()))
+        .map(any -> job.model().base());
+  }
+
+  /** A job is offered again in every round. */
+  private JobSpec job(byte[] json) {
+    if (storage.isSimulated()) {
+      return storage.job(json);
+    }
+    if (!Arrays.equals(json, lastJson)) {
+      lastJob = storage.job(json);
+      lastJson = json;
+    }
+    return lastJob;
+  }
+
   private UpdateTerms terms(TaskId id, byte[] jobJson, Manifest model) {
-    JobSpec job = storage.job(jobJson);
+    JobSpec job = job(jobJson);
     boolean trains = id.kind() == TaskId.Kind.TRAIN;
     String run = id.runId();
     if (!run.startsWith(job.name())

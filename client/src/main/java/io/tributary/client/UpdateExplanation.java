@@ -19,6 +19,7 @@ import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.BaseRequest;
 import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.ChunkHeader;
@@ -134,6 +135,7 @@ public record UpdateExplanation(
           CheckAnswer.getDescriptor(),
           Consent.getDescriptor(),
           ModelRequest.getDescriptor(),
+          BaseRequest.getDescriptor(),
           CertificateRequest.getDescriptor(),
           Refusal.getDescriptor());
 

@@ -1,11 +1,13 @@
 package io.tributary.client.data;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
@@ -41,6 +43,8 @@ public final class SiteData {
   private double noise; // its deviation
   private Records textRecords; // guarded by this, as the next
   private TableRecords tableRecords;
+  private String baseDigest; // guarded by this, as the next
+  private TokenizedTexts byBase;
 
   /** A table as a private job reads it: every row has its place, usable or not. */
   public record TableRecords(Table table, Records records, TableReading reading, ScaledRows rows) {}
@@ -231,6 +235,28 @@ public final class SiteData {
       return Optional.ofNullable(bytes);
     }
     return wanted.equals(tokenizer) ? Optional.ofNullable(tokenized) : Optional.empty();
+  }
+
+  /**
+   * The texts as a model reads them. Its base model brings the tokenizer, and they are kept for the
+   * next task. Before that has come, bytes stand in for tokens: enough to check labels and sizes,
+   * while no engine could start.
+   */
+  public synchronized Optional<TokenizedTexts> readBy(TextModelConfig model) {
+    if (model.base() == null || dataset == null) {
+      return by(model.tokenizer());
+    }
+    if (!model.base().digest().equals(baseDigest)) {
+      if (BaseFiles.find(model.base()).isEmpty()) {
+        return Optional.of(bytes);
+      }
+      byBase =
+          BaseTokenizers.with(
+              model.base(),
+              words -> new TextEncoder(words, DataLimits.standard().heapBytes()).encode(dataset));
+      baseDigest = model.base().digest();
+    }
+    return Optional.of(byBase);
   }
 
   /** The digest of this site's own tokenizer, or {@link TextModelConfig#BYTES} if it has none. */

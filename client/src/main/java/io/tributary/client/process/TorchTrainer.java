@@ -242,6 +242,9 @@ public final class TorchTrainer implements LocalTrainer {
     if (job.protectsRecords()) {
       return "privacy.protect record, because nobody can check the gradients of another process";
     }
+    if (job.model().base() != null) {
+      return "model.from";
+    }
     ModelConfig model = job.modelConfig();
     if (model instanceof TableConfig table) {
       return table.image() == null ? "models of tables (data.features)" : null;

@@ -51,7 +51,7 @@ public record DataForJob(
       return unplanned(job, 0, List.of(), Map.of(), ModelTrainer.NO_TABLE);
     }
     TextModelConfig model = job.model().textConfig();
-    TokenizedTexts texts = data.by(model.tokenizer()).orElse(null);
+    TokenizedTexts texts = data.readBy(model).orElse(null);
     List<String> missing = List.of();
     Map<String, Integer> unknown = Map.of();
     if (job.objective() == Objective.CLASSIFICATION && texts != null) {

@@ -3,10 +3,12 @@ package io.tributary.client.train;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
@@ -14,6 +16,7 @@ import io.tributary.training.examples.MaskedExamples;
 import io.tributary.training.examples.NextTokenExamples;
 import io.tributary.training.examples.SplitExamples;
 import io.tributary.training.examples.TextTokens;
+import io.tributary.training.finetune.MemoryNeed;
 import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -77,7 +80,15 @@ final class TaskExamples {
               + " file, which names the column with the text");
     }
     TextModelConfig model = job.model().textConfig();
-    TokenizedTexts texts = data.by(model.tokenizer()).orElse(null);
+    TokenizedTexts texts;
+    try {
+      if (model instanceof TransformerConfig transformer && model.base() != null) {
+        MemoryNeed.of(transformer).require(1);
+      }
+      texts = data.readBy(model).orElse(null);
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
     if (texts == null) {
       throw new TaskRefusedException(
           ("model.tokenizer is %s but %s: the site must name that tokenizer.json as tokenizer in"

@@ -47,6 +47,9 @@ public record Schedule(
     JobSpec job,
     List<Fault> faults,
     long calmAfterMillis) {
+  /** From this seed on, and from its negative down, jobs have a base model. */
+  public static final long FINE_TUNING = 1_000_000_000;
+
   private static final int MAX_SITES = 6;
   private static final int MAX_ROUNDS = 4;
   private static final int MAX_FAULTS = 8;
@@ -189,6 +192,9 @@ public record Schedule(
               null);
       int rounds = 1 + least(MAX_ROUNDS, 3);
       JobSpec job = job(1 + random.nextInt(4), rounds, rules).withServer(server());
+      if (Math.abs(seed) >= FINE_TUNING) {
+        job = Kinds.with(job, "model", FakeBase.MODEL);
+      }
       if (masked) {
         List<String> named =
             IntStream.rangeClosed(1, random.nextInt(fewest, sites + 1))

@@ -41,6 +41,9 @@ final class SimulatedCoordinator extends SimulatedHost {
       List<Integer> ledgerErrors) {
     super(world, "coordinator", deaths, diskErrors);
     this.ledgerErrors = new HashSet<>(ledgerErrors);
+    if (world.schedule.job().model().base() != null) {
+      FakeBase.install(disk);
+    }
   }
 
   @Override

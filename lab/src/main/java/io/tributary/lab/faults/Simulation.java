@@ -339,6 +339,13 @@ public final class Simulation {
     @Override
     public void sent(SiteName site, Way way, Envelope message) {
       if (way == Way.UP) {
+        if (schedule.job().model().base() != null
+            && message.getTaskAnswer().hasAccepted()
+            && sites.stream()
+                .noneMatch(client -> client.site.equals(site) && FakeBase.isOn(client.disk))) {
+          report(
+              new Violation(Promise.NO_DEFECT, site + " took a task without its whole base model"));
+        }
         masks.ifPresent(
             each ->
                 each.said(

@@ -58,6 +58,18 @@ class SimulationTest {
     play(-10 * SCHEDULES / 16, -1);
   }
 
+  @Test
+  void everyPromiseIsKeptWithABaseModel() throws InterruptedException {
+    play(Schedule.FINE_TUNING, Schedule.FINE_TUNING + 40);
+  }
+
+  @Test
+  @Tag("slow")
+  void everyPromiseIsKeptWithABaseModelInManySchedulesAndWithMasks() throws InterruptedException {
+    play(Schedule.FINE_TUNING + 41, Schedule.FINE_TUNING + 600);
+    play(-Schedule.FINE_TUNING - 30, -Schedule.FINE_TUNING);
+  }
+
   private static void play(long first, long last) throws InterruptedException {
     AtomicLong next = new AtomicLong(first);
     ConcurrentLinkedQueue<Long> broken = new ConcurrentLinkedQueue<>();

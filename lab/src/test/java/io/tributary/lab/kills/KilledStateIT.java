@@ -9,7 +9,12 @@ import io.tributary.common.algorithm.AlgorithmRules;
 import io.tributary.common.algorithm.FedBuff;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ModelSpec;
+import io.tributary.common.model.BaseFiles;
+import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.NewModelDirectory;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.job.JobSummary;
@@ -17,6 +22,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -24,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -201,7 +208,39 @@ class KilledStateIT {
   void anAlgorithmWithStateOrNotesEndsWithTheSameBitsAtEverySite(String personal, String lines)
       throws Exception {
     int rounds = 2 * killsOfEachAlgorithm() + 2;
-    JobSpec job = jobWith(rounds, personal, lines);
+    endsWithTheSameBitsAtEverySite(jobWith(rounds, personal, lines));
+  }
+
+  @Test
+  void aJobWithABaseModelEndsWithTheSameBitsAndAWholeModelAtEverySite() throws Exception {
+    TransformerConfig tiny = new TransformerConfig(256, 64, 2, 2, 128, 32);
+    String unusedDigest =
+        NewModelDirectory.write(
+            directory.resolve("tiny"),
+            "tiny",
+            0,
+            tiny,
+            InitialWeights.create(tiny.layout(), 1),
+            Map.of());
+    ModelSpec model =
+        JobFiles.fromYaml("{name: a, rounds: 1, model: {from: tiny}}", directory, "the job")
+            .model();
+
+    endsWithTheSameBitsAtEverySite(
+        Kinds.with(jobWith(2 * killsOfEachAlgorithm() + 2, "", ""), "model", model));
+
+    try (Stream<Path> files = Files.walk(directory.resolve("killed"))) {
+      assertThat(
+              files.filter(
+                  file ->
+                      file.getParent().getParent().endsWith("finished")
+                          && BaseFiles.holds(file, model.base())))
+          .hasSameSizeAs(KillCampaign.SITES);
+    }
+  }
+
+  private void endsWithTheSameBitsAtEverySite(JobSpec job) throws Exception {
+    int rounds = job.rounds();
     List<String> calm;
     try (KillCampaign campaign = new KillCampaign(directory.resolve("calm"), job)) {
       calm = finishedModels(campaign, campaign.inThisProcess());
