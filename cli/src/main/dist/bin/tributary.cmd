@@ -10,12 +10,12 @@ if errorlevel 1 (
   echo tributary: no Java was found: install Java 17 or later, or set JAVA_HOME 1>&2
   exit /b 1
 )
-if not defined TRIBUTARY_MEMORY set "TRIBUTARY_MEMORY=2g"
+if not defined TRIBUTARY_MEMORY set "TRIBUTARY_MEMORY=0"
 if not defined TRIBUTARY_THREADS set "TRIBUTARY_THREADS=1"
 set "OMP_NUM_THREADS=%TRIBUTARY_THREADS%"
-set "limits=-Xmx1536m -XX:MaxDirectMemorySize=128m"
+set "limits=-XX:MaxRAMPercentage=75 -XX:MaxDirectMemorySize=128m"
 set "level=WARN"
-if "%~1"=="coordinator" set "limits=-Xmx96m -XX:MaxDirectMemorySize=224m"
+if "%~1"=="coordinator" set "limits=-Xms32m -Xmx512m -XX:MaxDirectMemorySize=224m"
 if "%~2"=="start" set "level=INFO"
 if "%~2"=="join" set "level=INFO"
 if defined TRIBUTARY_LOG_LEVEL set "level=%TRIBUTARY_LOG_LEVEL%"

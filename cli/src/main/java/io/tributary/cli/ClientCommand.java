@@ -22,6 +22,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.training.jobs.JobFiles;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
@@ -177,7 +178,7 @@ final class ClientCommand extends Noun {
               ? Approvals.of(site)
               : null;
       String known = offered == null ? null : approvals.find(offered).digest();
-      JobSpec spec = offered == null ? JobSpec.read(job) : approvals.job(known).orElseThrow();
+      JobSpec spec = offered == null ? JobFiles.read(job) : approvals.job(known).orElseThrow();
       UpdateExplanation explanation = UpdateExplanation.of(site, spec);
       String digest = offered == null ? explanation.jobDigest() : known;
       if (approvals != null) {
@@ -291,7 +292,7 @@ final class ClientCommand extends Noun {
     @Override
     public Integer call() {
       SiteConfig site = site();
-      JobSpec spec = job == null ? null : JobSpec.read(job);
+      JobSpec spec = job == null ? null : JobFiles.read(job);
       try {
         if (spec != null) {
           TorchTrainer.requireAble(site.engine(), spec);

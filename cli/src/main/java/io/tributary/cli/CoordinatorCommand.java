@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.cli.job.DefaultCohort;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.JobLine;
@@ -86,7 +87,8 @@ final class CoordinatorCommand extends Noun {
     public Integer call() {
       CoordinatorConfig stated = CoordinatorConfig.read(config);
       CoordinatorConfig coordinator = keepSpools ? stated.withKeptSpools() : stated;
-      Optional<JobSpec> spelled = Optional.ofNullable(job).map(JobSpec::read);
+      Optional<JobSpec> spelled =
+          Optional.ofNullable(job).map(file -> DefaultCohort.atStart(file, coordinator, err()));
       if (printConfig) {
         PrintWriter out = out();
         out.println("# " + config);

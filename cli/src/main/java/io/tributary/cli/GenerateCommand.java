@@ -2,6 +2,7 @@ package io.tributary.cli;
 
 import io.tributary.cli.generate.ByteEscapes;
 import io.tributary.cli.generate.GenerationDisplay;
+import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
@@ -18,6 +19,7 @@ import io.tributary.training.decode.TokenChoice.BeamSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.PretrainedModel;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
@@ -50,9 +52,10 @@ final class GenerateCommand extends Verb {
 
   @Option(
       names = "--model",
+      converter = ModelPath.class,
       paramLabel = "DIR",
       required = true,
-      description = "A model directory, such as runs/NAME/models in a coordinator's home.")
+      description = ModelPath.HELP)
   private Path model;
 
   @Option(
@@ -159,10 +162,15 @@ final class GenerateCommand extends Verb {
   /** The model's tokenizer, which must be the one that it was made for. */
   private TextTokenizer tokenizer(TextModelConfig config) {
     Path file = tokenizer == null ? model.resolve(PretrainedModel.TOKENIZER_FILE) : tokenizer;
-    if (!config.tokenizer().equals(TextModelConfig.BYTES) && !Files.exists(file)) {
+    Usage.require(
+        tokenizer == null || config.base() == null,
+        "this model's tokenizer is part of its base model: leave out --tokenizer");
+    if (config.base() == null
+        && !config.tokenizer().equals(TextModelConfig.BYTES)
+        && !Files.exists(file)) {
       throw failed(file + " is missing: give the model's tokenizer.json by --tokenizer", null);
     }
-    return TextTokenizer.open(config, file);
+    return BaseTokenizers.open(config, file);
   }
 
   private TextGenerator generator(

@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.cli.job.DefaultCohort;
 import io.tributary.cli.job.JobChanges;
 import io.tributary.cli.job.JobDraft;
 import io.tributary.cli.progress.LiveLine;
@@ -12,6 +13,7 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobSheet;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
@@ -20,6 +22,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,6 +62,20 @@ final class JobCommand extends Noun {
             "%nprivate: epsilon %s, delta %s%n%s%n",
             spec.privacy().epsilon(), spec.privacy().delta(), BestRound.PRIVATE);
       }
+    }
+
+    final JobSpec read(Path job) {
+      return DefaultCohort.atSubmission(job, this::coordinator, Optional.ofNullable(config), err());
+    }
+
+    final JobView submit(JobSpec job) {
+      return coordinator()
+          .submit(
+              job,
+              bytes ->
+                  LiveLine.show(
+                      "uploads the base model: %d of %d MB"
+                          .formatted(bytes / 1_000_000, job.model().base().bytes() / 1_000_000)));
     }
 
     final <T> int tell(T answer, BiConsumer<PrintWriter, T> text) {
@@ -177,7 +194,7 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      JobSpec spec = JobSpec.read(job);
+      JobSpec spec = read(job);
       Map<String, SiteCheck> checks = coordinator().check(spec);
       long able = checks.values().stream().filter(check -> check.refusal() == null).count();
       output.print(
@@ -204,7 +221,7 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return tell(coordinator().submit(JobSpec.read(job)), JobTexts::line);
+      return tell(submit(read(job)), JobTexts::line);
     }
   }
 
@@ -347,7 +364,7 @@ final class JobCommand extends Noun {
         out().flush();
         return 0;
       }
-      return tell(coordinator().submit(job), JobTexts::line);
+      return tell(submit(job), JobTexts::line);
     }
 
     private Map<String, String> changes(JobReader jobs) {

@@ -4,6 +4,7 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,9 @@ public final class Main {
     }
     Collections.rotate(words, -Math.min(first, words.size()));
     String[] ordered = words.toArray(String[]::new);
+    if (words.stream().anyMatch(word -> word.startsWith("--job") || word.startsWith("--next-of"))) {
+      JobFiles.reportTo(LiveLine::show);
+    }
     start(commandLine(ordered), ordered);
   }
 

@@ -1,12 +1,15 @@
 package io.tributary.cli;
 
 import io.tributary.cli.model.ModelDifference;
+import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.model.ModelView;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.jobs.MergedBase;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -32,9 +35,10 @@ final class ModelCommand extends Noun {
 
     @Option(
         names = "--model",
+        converter = ModelPath.class,
         paramLabel = "DIR",
         required = true,
-        description = "A model directory, such as runs/NAME/models in a coordinator's home.")
+        description = ModelPath.HELP)
     Path directory;
   }
 
@@ -79,6 +83,7 @@ final class ModelCommand extends Noun {
 
     @Option(
         names = "--model",
+        converter = ModelPath.class,
         paramLabel = "DIR",
         required = true,
         description = "A model directory. Give it twice: the first model, then the second.")
@@ -99,6 +104,11 @@ final class ModelCommand extends Noun {
       ModelDirectory b = new ModelDirectory(second);
       ModelDescription ofA = a.description();
       ModelDescription ofB = b.description();
+      Usage.require(
+          ofA.config().base() == null
+              || ofB.config().base() == null
+              || ofA.config().base().digest().equals(ofB.config().base().digest()),
+          "only trained tensors are compared, and the two have different base models: name two of the same model.from");
       ModelDifference.requireSameLayout(
           first.toString(), ofA.config().layout(), second.toString(), ofB.config().layout());
       ModelDifference difference =
@@ -112,7 +122,8 @@ final class ModelCommand extends Noun {
       name = "merge",
       description = {
         "Add a model's LoRA adapters into its matrices.",
-        "The result is a new model without adapters that gives the same answers."
+        "The result is a new model without adapters that gives the same answers.",
+        "A model of model.from gets a new base model, and adapters that add nothing."
       },
       footer = {
         "",
@@ -137,8 +148,17 @@ final class ModelCommand extends Noun {
                 + (description.recurrent() == null ? " holds a model" : " holds a recurrent model,")
                 + " without adapters");
       }
-      TransformerConfig merged = Usage.checked(() -> LoraMerge.merged(config));
-      float[] weights = LoraMerge.merge(config, model.weights(description));
+      TransformerConfig merged =
+          config.base() == null
+              ? Usage.checked(() -> LoraMerge.merged(config))
+              : config
+                  .edit()
+                  .base(MergedBase.of(model, out.toString(), null).model().base())
+                  .build();
+      float[] weights =
+          config.base() == null
+              ? LoraMerge.merge(config, model.weights(description))
+              : InitialWeights.create(merged.layout(), 0);
       NewOutput.model(out, directory, description, merged, weights);
       ModelView view = ModelView.of(new ModelDirectory(out).description());
       return output.print(view.summary(), view::printSummary);

@@ -17,12 +17,13 @@ import picocli.CommandLine.Option;
     name = "export",
     description = {
       "Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX.",
-      "LoRA adapters are merged. A model that the format cannot hold exactly is refused."
+      "LoRA adapters are merged, but for peft. A model that the format cannot hold exactly is refused."
           + " See docs/export.md."
     },
     footer = {
       "",
       "Examples:",
+      "  tributary model export --model run --format peft --out adapter",
       "  tributary model export --model minilm --format safetensors --out minilm-hf",
       "  tributary model export --model home/runs/NAME/models --format gguf \\",
       "    --type f16 --out model.gguf"
@@ -34,7 +35,7 @@ final class ModelExportCommand extends ModelCommand.Question {
       names = "--format",
       required = true,
       description =
-          "safetensors (BERT, GPT-2, Llama), gguf (Llama that reads bytes), dl4j (LSTM) or onnx"
+          "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama that reads bytes), dl4j (LSTM) or onnx"
               + " (tables, pictures).")
   private ModelExport.Format format;
 
@@ -63,12 +64,7 @@ final class ModelExportCommand extends ModelCommand.Question {
     ModelDescription description = model.description();
     Path beside = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     ModelExport export =
-        ModelExport.plan(
-            description.run(),
-            description.config(),
-            format,
-            type,
-            tokenizer == null ? beside : tokenizer);
+        ModelExport.plan(description, format, type, tokenizer == null ? beside : tokenizer);
     long bytes = write(export, model, description);
     Exported exported =
         new Exported(

@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.model.ModelView;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules;
@@ -38,6 +39,7 @@ final class ModelImportCommand extends Verb {
 
   @Option(
       names = "--from",
+      converter = ModelPath.class,
       required = true,
       description = "A directory, or a file that ends in .onnx or .jar.")
   private Path from;

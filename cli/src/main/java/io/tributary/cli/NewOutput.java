@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -66,6 +67,9 @@ final class NewOutput {
                     ModelDirectory.write(model.unsealedFile("new"), weights);
                     String digest = model.seal(model.unsealedFile("new"), weights.length);
                     new ModelDirectory(source).copyTokenizerTo(model);
+                    if (config.base() != null) {
+                      BaseFiles.place(BaseFiles.locate(config.base()), unfinished);
+                    }
                     model.describe(
                         ModelDescription.of(from.run(), from.round(), digest, config)
                             .naming(from.classes()));

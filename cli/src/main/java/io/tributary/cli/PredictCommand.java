@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataFiles;
@@ -22,6 +23,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.TextClassifier;
+import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import io.tributary.training.tokens.TextTokenizer;
@@ -67,9 +69,10 @@ final class PredictCommand extends Verb {
 
   @Option(
       names = "--model",
+      converter = ModelPath.class,
       paramLabel = "DIR",
       required = true,
-      description = "A model directory.")
+      description = ModelPath.HELP)
   private Path model;
 
   @Option(
@@ -264,7 +267,7 @@ final class PredictCommand extends Verb {
         text != null ? text : Objects.requireNonNullElse(table.source().text(), List.of("text"));
     List<Integer> columns = names.stream().map(name -> table.column(name, "--text")).toList();
     try (TextTokenizer tokenizer =
-            TextTokenizer.open(config, model.resolve(ModelDirectory.TOKENIZER_FILE));
+            BaseTokenizers.open(config, model.resolve(ModelDirectory.TOKENIZER_FILE));
         TextClassifier classifier = new TextClassifier(config, weights, tokenizer)) {
       write(
           table,

@@ -14,6 +14,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.tls.SiteName;
 import io.tributary.simulation.attack.EpsilonAudit;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -190,7 +191,7 @@ final class PrivacyCommand extends Noun {
     public Integer call() {
       requireNoise("--noise", noise);
       Usage.requireRange("--values", values, 1, 500_000);
-      JobSpec stated = JobSpec.read(job);
+      JobSpec stated = JobFiles.read(job);
       Usage.require(
           stated.protectsRecords() && stated.rounds() > 0,
           job + " has no epsilon to audit: state privacy.protect: record, and rounds");

@@ -111,6 +111,9 @@ class JobFieldsTest {
   private static void collect(String parent, Class<?> type, Set<String> fields) {
     for (RecordComponent component : type.getRecordComponents()) {
       String key = parent + kebab(component.getName());
+      if (key.equals("model.base")) {
+        continue; // nobody writes it: model.from becomes it
+      }
       boolean choice = component.getType().isRecord();
       if (choice) {
         collect(key + ".", component.getType(), fields);

@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -172,7 +173,7 @@ public final class FederationHome {
 
   /** Where the coordinator keeps the files of the job's run. */
   public Path run() {
-    return CoordinatorHome.job(coordinatorHome(), JobSpec.read(job()).name()).root();
+    return CoordinatorHome.job(coordinatorHome(), JobFiles.read(job()).name()).root();
   }
 
   /** A site's own directory. */

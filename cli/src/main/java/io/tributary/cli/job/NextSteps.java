@@ -108,6 +108,7 @@ public final class NextSteps {
     return config instanceof TextModelConfig text
         && Objective.of(text) == Objective.LANGUAGE_MODEL
         && (text.tokenizer().equals(TextModelConfig.BYTES)
+            || text.base() != null
             || Files.exists(models.resolve(ModelDirectory.TOKENIZER_FILE)));
   }
 

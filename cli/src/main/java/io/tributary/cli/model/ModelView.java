@@ -3,6 +3,7 @@ package io.tributary.cli.model;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDescription;
@@ -49,14 +50,18 @@ public record ModelView(
       long parameters,
       long trainable,
       double trainableShare,
-      long bytesPerUpdate) {}
+      long bytesPerUpdate,
+      @JsonInclude(JsonInclude.Include.NON_NULL) BaseModel base) {}
 
   /** A tensor; where it is trainable, updates carry it. */
   public record Tensor(String name, List<Integer> shape, int parameters, boolean trainable) {}
 
   /** Shows a model by its description; its weights are not read. */
   public static ModelView of(ModelDescription description) {
-    Layout layout = description.config().layout();
+    Layout layout =
+        description.model() == null
+            ? description.config().layout()
+            : description.model().wholeLayout();
     long trainable = layout.trainableCount();
     TextModelConfig text = description.config() instanceof TextModelConfig family ? family : null;
     return new ModelView(
@@ -73,7 +78,8 @@ public record ModelView(
             layout.parameterCount(),
             trainable,
             (double) trainable / layout.parameterCount(),
-            UpdateRules.DEFAULT.encoding().byteCount(trainable)),
+            UpdateRules.DEFAULT.encoding().byteCount(trainable),
+            description.config().base()),
         layout.tensors().stream().map(ModelView::tensor).toList(),
         description.table());
   }
@@ -126,6 +132,10 @@ public record ModelView(
       fact(out, "tokenizer", "%s", summary.tokenizer());
     } else {
       fact(out, "model", "external, program %s", summary.program());
+    }
+    if (summary.base() != null) {
+      fact(out, "base model", "%s", summary.base());
+      fact(out, "base digest", "%s", summary.base().digest());
     }
     fact(out, "parameters", "%,d", summary.parameters());
     fact(out, "trained", "%,d (%.2f %%)", summary.trainable(), PERCENT * summary.trainableShare());

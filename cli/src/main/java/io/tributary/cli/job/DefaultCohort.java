@@ -1,0 +1,86 @@
+package io.tributary.cli.job;
+
+import io.tributary.certs.SiteRegister;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.AdminClient;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.SiteView;
+import io.tributary.training.jobs.JobFiles;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Reads a job for a coordinator. One with {@code model.from} that states no cohort takes all the
+ * sites that there are.
+ */
+public final class DefaultCohort {
+  private DefaultCohort() {}
+
+  /**
+   * For one that is about to start: the sites of its authority, unless the job is in its home
+   * already and has its number.
+   */
+  public static JobSpec atStart(Path job, CoordinatorConfig coordinator, PrintWriter notes) {
+    return JobFiles.read(
+        job,
+        () ->
+            earlier(
+                    JobFiles.read(job, () -> enrolled(coordinator)).name(),
+                    Path.of(coordinator.home()))
+                .orElseGet(() -> said(enrolled(coordinator), notes)));
+  }
+
+  /**
+   * For one that runs: its connected sites. Before two have come, those of its authority, if that
+   * is on this machine.
+   */
+  public static JobSpec atSubmission(
+      Path job, Supplier<AdminClient> coordinator, Optional<Path> config, PrintWriter notes) {
+    return JobFiles.read(
+        job,
+        () -> {
+          int connected =
+              (int) coordinator.get().sites().stream().filter(SiteView::connected).count();
+          return said(
+              connected >= JobFiles.DEFAULT_SITES
+                  ? connected
+                  : config
+                      .map(CoordinatorConfig::read)
+                      .map(DefaultCohort::enrolled)
+                      .orElse(JobFiles.DEFAULT_SITES),
+              notes);
+        });
+  }
+
+  private static Optional<Integer> earlier(String name, Path home) {
+    try {
+      return Optional.of(JobReader.of(home).spec(name).round().cohort());
+    } catch (UserErrorException e) {
+      return Optional.empty(); // a new home or a new job; the start reports anything else
+    }
+  }
+
+  private static int enrolled(CoordinatorConfig coordinator) {
+    SiteRegister register = new SiteRegister(coordinator.tls().authority(), Clock.systemUTC());
+    long sites =
+        !register.exists()
+            ? 0
+            : register.list().stream()
+                .filter(entry -> Set.of("valid", "invited").contains(entry.state()))
+                .map(SiteRegister.Entry::site)
+                .distinct()
+                .count();
+    return sites == 0 ? JobFiles.DEFAULT_SITES : (int) sites;
+  }
+
+  private static int said(int sites, PrintWriter notes) {
+    notes.printf("The job states no round.cohort, so it is set for %d sites.%n", sites);
+    return sites;
+  }
+}
