@@ -1,7 +1,6 @@
 package io.tributary.cli;
 
 import io.tributary.cli.model.ModelDifference;
-import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.model.ModelView;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.InitialWeights;
@@ -29,19 +28,6 @@ final class ModelCommand extends Noun {
         Merge.class);
   }
 
-  /** What every question about a model directory has in common. */
-  abstract static class Question extends Verb {
-    @Mixin Output output;
-
-    @Option(
-        names = "--model",
-        converter = ModelPath.class,
-        paramLabel = "DIR",
-        required = true,
-        description = ModelPath.HELP)
-    Path directory;
-  }
-
   /** {@code model show}: a model's tensors, and what of them is trained and travels. */
   @Command(
       name = "show",
@@ -52,10 +38,13 @@ final class ModelCommand extends Noun {
         "  tributary model show --model minilm",
         "  tributary model show --model home/runs/NAME/models --output json"
       })
-  static final class Show extends Question {
+  static final class Show extends Verb {
+    @Mixin private Output output;
+    @Mixin private NamedModels named;
+
     @Override
     public Integer call() {
-      ModelView view = ModelView.of(new ModelDirectory(directory).description());
+      ModelView view = ModelView.of(new ModelDirectory(named.one()).description());
       return output.print(
           view,
           out -> {
@@ -70,6 +59,7 @@ final class ModelCommand extends Noun {
       name = "diff",
       description = {
         "Compare two models with the same tensors.",
+        "Give --model twice: the first model, then the second.",
         "For each tensor it prints the L2 norm of the difference, that norm relative to the"
             + " first model's tensor, the largest change, and how many values changed."
       },
@@ -81,16 +71,11 @@ final class ModelCommand extends Noun {
   static final class Diff extends Verb {
     @Mixin private Output output;
 
-    @Option(
-        names = "--model",
-        converter = ModelPath.class,
-        paramLabel = "DIR",
-        required = true,
-        description = "A model directory. Give it twice: the first model, then the second.")
-    private List<Path> models;
+    @Mixin private NamedModels named;
 
     @Override
     public Integer call() {
+      List<Path> models = named.all();
       if (models.size() != 2) {
         throw new UserErrorException(
             UserErrorException.Kind.USAGE,
@@ -130,7 +115,10 @@ final class ModelCommand extends Noun {
         "Example:",
         "  tributary model merge --model home/runs/NAME/models --out merged"
       })
-  static final class Merge extends Question {
+  static final class Merge extends Verb {
+    @Mixin private Output output;
+    @Mixin private NamedModels named;
+
     @Option(
         names = "--out",
         required = true,
@@ -139,6 +127,7 @@ final class ModelCommand extends Noun {
 
     @Override
     public Integer call() {
+      Path directory = named.one();
       ModelDirectory model = new ModelDirectory(directory);
       ModelDescription description = model.description();
       if (!(description.config() instanceof TransformerConfig config)) {

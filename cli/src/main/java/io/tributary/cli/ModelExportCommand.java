@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.cli.model.ModelPath;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.training.export.ModelExport;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tributary model export}: a model as other programs read it. */
@@ -28,7 +30,17 @@ import picocli.CommandLine.Option;
       "  tributary model export --model home/runs/NAME/models --format gguf \\",
       "    --type f16 --out model.gguf"
     })
-final class ModelExportCommand extends ModelCommand.Question {
+final class ModelExportCommand extends Verb {
+  @Mixin private Output output;
+
+  @Option(
+      names = "--model",
+      converter = ModelPath.class,
+      paramLabel = "DIR",
+      required = true,
+      description = ModelPath.HELP)
+  private Path directory;
+
   private static final double NANOS = 1e9;
 
   @Option(

@@ -19,6 +19,7 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.upgrade.TaskJobs;
 import io.tributary.common.wire.Digest;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
@@ -99,7 +100,7 @@ final class ClientTraining {
         storage.put(
             within(masks, order),
             content(order, masks, made.values(), made.note()),
-            made.metrics());
+            order.oldMetrics() ? TaskJobs.oldMetrics(made.metrics()) : made.metrics());
     crash.reached(CrashMoment.OUTBOX_WRITTEN);
     return ready;
   }

@@ -13,6 +13,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.upgrade.TaskJobs;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
@@ -177,8 +178,9 @@ final class LocalRound implements Algorithm.Site {
             "final-learning-rate",
             STANDING_RATE);
     Double loss =
-        pass(Kinds.with(job, "algorithm", null).withLocal(standing), weights.clone(), null)
-            .metrics()
+        TaskJobs.newMetrics(
+                pass(Kinds.with(job, "algorithm", null).withLocal(standing), weights.clone(), null)
+                    .metrics())
             .get(JobSpec.TRAINING_METRICS.get(0));
     if (loss == null) {
       throw new TaskRefusedException(

@@ -287,7 +287,12 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
               + " is the site's home, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
-    if (!found.equals(LAYOUT_VERSION)) {
+    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_VERSION) > 0) {
+      throw new UserErrorException(
+          Kind.REFUSED,
+          "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
+              .formatted(home, found.strip(), LAYOUT_VERSION.strip()));
+    } else if (!found.equals(LAYOUT_VERSION)) {
       throw new UserErrorException(
           Kind.REFUSED,
           ("home %s has layout %s but this program writes %s: choose another directory for home;"

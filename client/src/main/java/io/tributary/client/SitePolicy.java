@@ -16,6 +16,7 @@ import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.upgrade.TaskJobs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -266,7 +267,7 @@ public record SitePolicy(
   }
 
   boolean lets(String metric) {
-    return metrics == null || metrics.contains(metric);
+    return metrics == null || metrics.contains(TaskJobs.metric(metric));
   }
 
   /** The quiet hours in which an instant lies. */

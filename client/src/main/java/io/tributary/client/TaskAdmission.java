@@ -12,6 +12,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.upgrade.TaskJobs;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
@@ -60,7 +61,14 @@ final class TaskAdmission {
   TaskOrder admit(TaskId id, byte[] jobJson, Manifest model, long updatesHeld) {
     try {
       TaskOrder order =
-          new TaskOrder(id, Digest.sha256(jobJson), model, terms(id, jobJson, model), null, null);
+          new TaskOrder(
+              id,
+              Digest.sha256(jobJson),
+              model,
+              terms(id, jobJson, model),
+              null,
+              null,
+              TaskJobs.isOne(jobJson));
       PrivacyAccount.Terms privacy = order.terms().privacy();
       if (privacy != null
           && account.admit(

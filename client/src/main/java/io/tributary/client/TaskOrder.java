@@ -13,6 +13,8 @@ import io.tributary.common.wire.TaskId;
  * @param terms what to do, and what the update consists of
  * @param masking of a masked training; else null
  * @param context of its masks in hexadecimal, once the model is here; else null
+ * @param oldMetrics whether the job is spelled as coordinators do that know only the old names of
+ *     metrics
  */
 record TaskOrder(
     TaskId id,
@@ -20,8 +22,19 @@ record TaskOrder(
     Manifest model,
     UpdateTerms terms,
     SiteMasks.Masking masking,
-    String context) {
+    String context,
+    boolean oldMetrics) {
+  TaskOrder(
+      TaskId id,
+      Digest jobDigest,
+      Manifest model,
+      UpdateTerms terms,
+      SiteMasks.Masking masking,
+      String context) {
+    this(id, jobDigest, model, terms, masking, context, false);
+  }
+
   TaskOrder masked(SiteMasks.Masking with, String within) {
-    return new TaskOrder(id, jobDigest, model, terms, with, within);
+    return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics);
   }
 }

@@ -7,6 +7,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
+import io.tributary.common.config.Formerly;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
@@ -92,7 +93,7 @@ public record UpdateExplanation(
     long stepsPerRound,
     String stepsOrigin,
     List<String> metrics,
-    long evaluationExamples,
+    @Formerly("evaluation-bytes") long evaluationExamples,
     List<Message> messages,
     List<String> staysHome,
     List<String> privacy,

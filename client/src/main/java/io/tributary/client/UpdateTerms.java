@@ -8,6 +8,7 @@ import io.tributary.common.algorithm.UpdateRefusedException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.Members;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.common.upgrade.TaskJobs;
 import io.tributary.common.wire.WireLimits;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -156,7 +157,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.T
   Map<String, Double> declared(Map<String, Double> metrics) {
     Map<String, Double> declared = new LinkedHashMap<>();
     for (String name : job.trainingMetrics()) {
-      Double value = metrics.get(name);
+      Double value = TaskJobs.newMetrics(metrics).get(name);
       if (value != null && Double.isFinite(value)) {
         declared.put(name, value);
       }

@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.common.audit.Audit;
@@ -207,7 +208,10 @@ public final class AdminClient implements JobReader {
 
   private static <T> T as(JsonNode answer, Class<T> type) {
     try {
-      return Json.MAPPER.treeToValue(answer, type);
+      return Json.MAPPER
+          .reader()
+          .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES) // of a newer coordinator
+          .treeToValue(answer, type);
     } catch (JsonProcessingException e) {
       throw failed(
           "the coordinator speaks another version of the admin API (%s)"
@@ -232,7 +236,7 @@ public final class AdminClient implements JobReader {
       PageServer.Answer answer = wire.http(route, tls, method, path, content).join();
       JsonNode body = Json.MAPPER.readTree(answer.body());
       if (answer.code() / 100 != 2) {
-        throw said(answer.code(), body);
+        throw said(path, answer.code(), body);
       }
       return body;
     } catch (CompletionException | IOException e) {
@@ -270,7 +274,7 @@ public final class AdminClient implements JobReader {
       try (InputStream answer = code / 100 == 2 ? http.getInputStream() : http.getErrorStream()) {
         JsonNode body = Json.MAPPER.readTree(answer == null ? NOTHING : answer.readAllBytes());
         if (code / 100 != 2) {
-          throw said(code, body);
+          throw said(path, code, body);
         }
         if (body.isMissingNode()) { // the JDK takes a closed connection for the body's end
           throw new EOFException("its answer broke off");
@@ -294,8 +298,13 @@ public final class AdminClient implements JobReader {
     }
   }
 
-  private static UserErrorException said(int code, JsonNode body) {
+  private static UserErrorException said(String path, int code, JsonNode body) {
     String message = body.path("error").asText();
+    if (code == 404 && path.equals("/v1/bases")) {
+      return failed("the coordinator must upgrade Tributary: it does not know model.from");
+    } else if (code == 400 && message.contains("unknown key ")) { // this version has read the job
+      return failed("the coordinator must upgrade Tributary, for it answers: " + message);
+    }
     for (UserErrorException.Kind kind : UserErrorException.Kind.values()) {
       if (kind.name().equalsIgnoreCase(body.path("kind").asText()) && code < 500 && code != 401) {
         return new UserErrorException(kind, code == 403 ? message + " (status 403)" : message);

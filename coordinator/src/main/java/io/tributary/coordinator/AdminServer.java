@@ -1,6 +1,5 @@
 package io.tributary.coordinator;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -17,6 +16,7 @@ import io.tributary.common.store.Json;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.upgrade.TaskJobs;
 import io.tributary.common.wire.AdminHttp;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobState;
@@ -285,11 +285,12 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
       return CompletableFuture.supplyAsync(
           () -> {
             try {
-              return answer(
-                  new Asker(person.toString(), person.role(), person.site(), request.address()),
-                  request.method(),
-                  request.path(),
-                  request.body().newInput());
+              return RemoteAnswers.withoutOldKeys(
+                  answer(
+                      new Asker(person.toString(), person.role(), person.site(), request.address()),
+                      request.method(),
+                      request.path(),
+                      request.body().newInput()));
             } catch (IOException | RuntimeException e) {
               LOG.warn("{} gets no answer: {}", person, e.toString());
               return busy();
@@ -504,7 +505,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
               () -> submit(asker, job(body)));
       case "/v1/jobs/NAME" -> Map.of("GET", () -> seen(jobs.show(name)));
       case "/v1/jobs/NAME/spec" ->
-          Map.of("GET", () -> seen(jobs.spec(name).thenApply(AdminServer::canonical)));
+          Map.of("GET", () -> seen(jobs.spec(name).thenApply(TaskJobs::withBothKeys)));
       case "/v1/jobs/NAME/yaml" ->
           Map.of("GET", () -> seen(jobs.spec(name).thenApply(ConfigReader::toYaml)));
       case "/v1/jobs/NAME/pause" -> Map.of("POST", () -> change(name, jobs.pause(name)));
@@ -535,15 +536,6 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
     Optional<Answer> answer = done(work, CHANGE_TIMEOUT_MILLIS, 200);
     answer.ifPresent(any -> settling.remove(base, work));
     return answer.orElseGet(() -> Answer.of(202, new HomeBases.Upload(base.bytes(), false)));
-  }
-
-  /** With the keys of a job's file, not those of its Java record. */
-  private static JsonNode canonical(JobSpec job) {
-    try {
-      return Json.MAPPER.readTree(job.toJson());
-    } catch (IOException e) {
-      throw new IllegalStateException("canonical JSON cannot be read back", e);
-    }
   }
 
   private static JobSpec job(InputStream body) throws IOException {

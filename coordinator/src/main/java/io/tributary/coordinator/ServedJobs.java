@@ -13,8 +13,10 @@ import io.tributary.common.job.RoundRules;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.upgrade.TaskJobs;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
+import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.BaseRequest;
@@ -66,7 +68,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -173,6 +174,12 @@ final class ServedJobs implements Jobs {
         leasesChanged();
         participants.add(site);
         sites.countFor(row.runId(), site);
+        return sites.send(
+            site,
+            message.toBuilder()
+                .setTaskOffer(
+                    message.getTaskOffer().toBuilder().setJobJson(version(site).spelling(row)))
+                .build());
       }
       boolean sent = sites.send(site, message);
       if (message.hasTaskOutcome()) {
@@ -414,7 +421,8 @@ final class ServedJobs implements Jobs {
       return add(job);
     }
     JobRow row = known.get();
-    if (!Arrays.equals(row.spec().toJson(), job.toJson())) {
+    if (!Arrays.equals(
+        row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
       throw refused(
           ("this home already has a job %s that is not the same as this one, %s: give the new one"
                   + " another name or choose another `home` in the configuration")
@@ -1017,7 +1025,10 @@ final class ServedJobs implements Jobs {
 
   private void announce(JobRow row, SiteName site) {
     List<String> can = capabilities.getOrDefault(site, List.of());
-    boolean asks = row.state() == JobState.RUNNING && can.contains(Caller.CONSENT);
+    Optional<String> lacking =
+        sites.names().contains(site) ? version(site).objection(row.spec()) : Optional.empty();
+    boolean asks =
+        row.state() == JobState.RUNNING && lacking.isEmpty() && can.contains(Caller.CONSENT);
     find(row.runId())
         .ifPresent(
             job -> {
@@ -1025,9 +1036,15 @@ final class ServedJobs implements Jobs {
               if (!asks && job.absent.remove(site) != null) {
                 job.runner.absent(site, null);
               }
+              if (lacking.isEmpty() && job.unable.remove(site)) {
+                job.runner.absent(site, null);
+              } else if (lacking.isPresent() && job.unable.add(site)) {
+                LOG.warn("job={} site={} is not asked: {}", row.name(), site, lacking.get());
+                job.runner.absent(site, lacking.get());
+              }
             });
     if (asks || can.contains(Caller.JOB_NEWS)) {
-      ByteString json = row.jobJson();
+      ByteString json = version(site).spelling(row);
       boolean unusedSent =
           sites.send(
               site,
@@ -1036,7 +1053,7 @@ final class ServedJobs implements Jobs {
                       JobNews.newBuilder()
                           .setRunId(row.runId())
                           .setState(JobViews.label(row.state()))
-                          .setJobDigest(row.jobDigest().toProto())
+                          .setJobDigest(Digest.sha256(json.toByteArray()).toProto())
                           .setJobJson(asks ? json : ByteString.EMPTY))
                   .build());
     }
@@ -1090,26 +1107,12 @@ final class ServedJobs implements Jobs {
     }
   }
 
+  SiteVersion version(SiteName site) {
+    return new SiteVersion(capabilities.getOrDefault(site, Caller.CAPABILITIES));
+  }
+
   private Optional<String> lacking(SiteName site, Job job) {
-    JobSpec spec = job.row().spec();
-    Optional<String> lacking =
-        Stream.of(
-                spec.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
-                spec.masksUpdates() ? Caller.MASKED_SUMS : null,
-                spec.model().base() != null ? Caller.BASE_MODELS : null)
-            .filter(
-                needed ->
-                    needed != null
-                        && !capabilities.getOrDefault(site, Caller.CAPABILITIES).contains(needed))
-            .findFirst();
-    if (lacking.isPresent() && job.unable.add(site)) {
-      LOG.warn(
-          "job={} site={} is not asked: its client lacks {}, update it",
-          spec.name(),
-          site,
-          lacking.get());
-    }
-    return lacking;
+    return version(site).objection(job.row().spec());
   }
 
   private void tell(ClientScheduler.Change change) {

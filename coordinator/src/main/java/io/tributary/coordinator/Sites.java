@@ -211,7 +211,22 @@ final class Sites {
             .setCheckRequest(
                 CheckRequest.newBuilder().setId(id).setJobJson(ByteString.copyFrom(job.toJson())))
             .build();
-    for (SiteName site : check.awaited()) {
+    for (SiteName site : List.copyOf(check.awaited())) {
+      SiteVersion version = jobs.version(site);
+      if (version.isFirstRelease() || version.objection(job).isPresent()) {
+        check.awaited().remove(site);
+        check
+            .answers()
+            .put(
+                site.value(),
+                new SiteCheck(
+                    null,
+                    version
+                        .objection(job)
+                        .orElse(
+                            "its client knows such jobs but cannot check its data: for that, this site must upgrade Tributary")));
+        continue;
+      }
       boolean unusedSent = connected.send(site, request);
       check
           .answers()

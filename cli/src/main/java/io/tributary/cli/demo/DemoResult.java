@@ -1,6 +1,7 @@
 package io.tributary.cli.demo;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.config.Formerly;
 
 /**
  * What the demo measured: the JSON object on the last line of {@code --output json}.
@@ -29,10 +30,10 @@ public record DemoResult(
     int sitesStarted,
     int sitesKilled,
     int sitesRejoined,
-    double heldOutLossInitial,
-    double heldOutLossFinal,
+    @Formerly("heldOutNatsPerByteInitial") double heldOutLossInitial,
+    @Formerly("heldOutNatsPerByteFinal") double heldOutLossFinal,
     String largestSite,
-    Double largestSiteAloneLoss,
+    @Formerly("largestSiteAloneNatsPerByte") Double largestSiteAloneLoss,
     String modelDigest,
     String modelDirectory,
     long bytesUp,

@@ -3,6 +3,7 @@ package io.tributary.cli.job;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OldSpelling;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
@@ -78,6 +79,10 @@ public final class JobChanges {
   }
 
   private static String[] path(String option, String key) {
+    if (key.equals("task")) {
+      OldSpelling.noteOnce("the key task", "objective");
+      return new String[] {"objective"};
+    }
     String[] path = key.split("\\.", -1);
     for (String part : path) {
       if (part.isBlank()) {

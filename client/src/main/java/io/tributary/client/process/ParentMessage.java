@@ -1,10 +1,12 @@
 package io.tributary.client.process;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tensor.Layout;
+import io.tributary.common.upgrade.TaskJobs;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -46,7 +48,7 @@ record ParentMessage(String key, Object value) {
    * @param engine null unless the site sends the batches
    */
   record Plan(
-      JobSpec job,
+      JsonNode job,
       List<Tensor> tensors,
       int parameterCount,
       int updateCount,
@@ -90,7 +92,7 @@ record ParentMessage(String key, Object value) {
     return new ParentMessage(
         "plan",
         new Plan(
-            job,
+            TaskJobs.withBothKeys(job),
             tensors,
             layout.parameterCount(),
             layout.trainableCount(),

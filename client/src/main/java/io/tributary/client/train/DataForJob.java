@@ -4,6 +4,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.common.config.Formerly;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -30,7 +31,7 @@ import java.util.TreeMap;
  */
 public record DataForJob(
     String job,
-    String objective,
+    @Formerly("task") String objective,
     Integer contextLength,
     Long trainingExamples,
     Long predictions,

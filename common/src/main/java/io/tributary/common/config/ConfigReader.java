@@ -3,6 +3,7 @@ package io.tributary.common.config;
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -33,7 +34,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -61,7 +64,8 @@ public final class ConfigReader {
   private static final int MAX_NESTING = 32;
 
   private static final ObjectMapper YAML = configure(YAMLMapper.builder(yamlFactory())).build();
-  private static final ObjectMapper JSON = configure(JsonMapper.builder(jsonFactory())).build();
+  private static final ObjectMapper JSON =
+      configure(JsonMapper.builder(jsonFactory())).addModule(new FormerKeys()).build();
 
   private ConfigReader() {}
 
@@ -158,7 +162,16 @@ public final class ConfigReader {
       // Before the values are looked at: a mistyped key would otherwise be reported as a missing
       // one.
       refuseUnknownKeys(mapper, tree, wanted, "", faults);
-      return mapper.readValue(bytes, type);
+      T read = mapper.readValue(bytes, type);
+      ReadAs reading = type.getAnnotation(ReadAs.class);
+      if (reading == null) {
+        return read;
+      }
+      try {
+        return type.cast(Kinds.create(reading.value(), Map.of()).meant(read, tree));
+      } catch (IllegalArgumentException e) {
+        throw usage(source + ": " + e.getMessage(), e);
+      }
     } catch (IOException e) {
       throw faults.of(e, tree);
     }
@@ -200,7 +213,14 @@ public final class ConfigReader {
     for (Map.Entry<String, JsonNode> entry : node.properties()) {
       String key = group + entry.getKey();
       JavaType valueType = known.get(entry.getKey());
-      if (valueType == null) {
+      Optional<String> renamed =
+          valueType == null ? keyWithAlias(type, entry.getKey()) : Optional.empty();
+      if (renamed.isPresent()) {
+        valueType = known.get(renamed.get());
+        if (mapper == YAML && !node.has(renamed.get())) {
+          OldSpelling.noteOnce("the key " + key, group + renamed.get());
+        }
+      } else if (valueType == null) {
         String kind =
             TELLTALES.keySet().stream()
                 .filter(telltale -> group.isEmpty() && node.has(telltale))
@@ -213,6 +233,17 @@ public final class ConfigReader {
       }
       refuseUnknownKeys(mapper, entry.getValue(), valueType, key, faults);
     }
+  }
+
+  private static Optional<String> keyWithAlias(JavaType type, String old) {
+    return Kinds.components(type.getRawClass()).entrySet().stream()
+        .filter(
+            key -> {
+              JsonAlias alias = key.getValue().getAccessor().getAnnotation(JsonAlias.class);
+              return alias != null && List.of(alias.value()).contains(old);
+            })
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 
   private static String advice(String key, String group, Map<String, JavaType> known) {

@@ -1,5 +1,6 @@
 package io.tributary.common.job;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Aggregator;
 import io.tributary.common.algorithm.Algorithm;
@@ -18,10 +19,13 @@ import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.ReadAs;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tensor.Layout;
+import io.tributary.common.upgrade.TaskJobs;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,11 +60,12 @@ import java.util.regex.Pattern;
  * @param evaluate when and where models are judged; default: after every round, at the sites
  * @param algorithm what sites and coordinator do beyond FedAvg; default: nothing
  */
+@ReadAs(TaskJobs.Reading.class)
 public record JobSpec(
     String name,
     Long seed,
     Integer rounds,
-    Objective objective,
+    @JsonAlias("task") Objective objective,
     ModelSpec model,
     DataRules data,
     LocalTraining local,
@@ -299,7 +304,18 @@ public record JobSpec(
    * mean without bounds was submitted to a version that had none, and goes on without them.
    */
   public static JobSpec fromJson(byte[] json) {
-    JobSpec job = ConfigReader.readJson(json, JobSpec.class, "the offered job");
+    JobSpec job;
+    try {
+      job = ConfigReader.readJson(json, JobSpec.class, "the offered job");
+    } catch (UserErrorException e) {
+      throw e.getMessage().contains("unknown key ")
+          ? new UserErrorException(
+              e.kind(),
+              "this site must upgrade Tributary, for the job is of a newer version: "
+                  + e.getMessage(),
+              e)
+          : e;
+    }
     return new String(json, StandardCharsets.UTF_8).contains("\"max-share\":")
         ? job
         : job.withAggregation(job.aggregation().unbounded());

@@ -2,6 +2,7 @@ package io.tributary.common.model;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -210,6 +211,15 @@ public final class ModelDirectory {
     Path file = directory.resolve(DESCRIPTION_FILE);
     try {
       byte[] json = BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES);
+      int format =
+          ConfigReader.readJson(json, JsonNode.class, file.toString())
+              .path("format-version")
+              .asInt();
+      if (format > ModelDescription.FORMAT_WITH_BASE) {
+        throw UserErrorException.usage(
+            "%s: format-version is %s but this version reads up to %s: use the newer program that wrote it"
+                .formatted(file, format, ModelDescription.FORMAT_WITH_BASE));
+      }
       ModelDescription description =
           ConfigReader.readJson(json, ModelDescription.class, file.toString());
       if (description.config().base() != null) {

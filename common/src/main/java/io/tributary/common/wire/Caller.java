@@ -23,9 +23,18 @@ public record Caller(SiteName site, ByteString homeId, String address, List<Stri
   /** The same for a job with a base model. */
   public static final String BASE_MODELS = "base-models/1";
 
+  /** The site reads jobs that say {@code task} as well as those that say {@code objective}. */
+  public static final String TASK_JOBS = "task-jobs/1";
+
+  /**
+   * No site says this: it is noted for a client of the release b11c14c, which reads only jobs that
+   * say {@code task}.
+   */
+  public static final String ONLY_TASK_JOBS = "only-task-jobs";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
-      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS);
+      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, TASK_JOBS);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
@@ -35,7 +44,7 @@ public record Caller(SiteName site, ByteString homeId, String address, List<Stri
 
   /** All that a coordinator knows. */
   public static final List<String> KNOWN =
-      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, JOB_NEWS, CONSENT);
+      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, TASK_JOBS, JOB_NEWS, CONSENT);
 
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;

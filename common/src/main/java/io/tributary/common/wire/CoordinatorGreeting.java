@@ -8,6 +8,7 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Hello;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.Welcome;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -57,12 +58,7 @@ record CoordinatorGreeting(
     Envelope answer = Envelope.newBuilder().setWelcome(welcome).build();
     // A site keeps to our bounds and states none of its own: ours are what we may send, too.
     return admission
-        .apply(
-            new Caller(
-                site.name(),
-                hello.getHomeId(),
-                address,
-                Caller.KNOWN.stream().filter(hello.getCapabilitiesList()::contains).toList()))
+        .apply(new Caller(site.name(), hello.getHomeId(), address, capabilities(hello)))
         .thenApply(
             listener ->
                 new Agreement(
@@ -118,5 +114,11 @@ record CoordinatorGreeting(
   public void failed(String peer, String reason, RefusalCode refusal) {
     strangers.add(peer, reason);
     registrar.refused(peer, reason);
+  }
+
+  private static List<String> capabilities(Hello hello) {
+    return hello.getCapabilitiesCount() == 0 && hello.getSoftware().startsWith("tributary-client/")
+        ? List.of(Caller.ONLY_TASK_JOBS)
+        : Caller.KNOWN.stream().filter(hello.getCapabilitiesList()::contains).toList();
   }
 }

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.config.Formerly;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
@@ -31,7 +32,7 @@ import java.util.Optional;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobStatus(
-    String job,
+    @Formerly("run") String job,
     String state,
     String reason,
     int round,
@@ -96,5 +97,49 @@ public record JobStatus(
               .orElse(null),
           task.map(SiteTask::rejoins).orElse(0));
     }
+  }
+
+  /** Of a job that does not wait for sites. */
+  public JobStatus(
+      String job,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      Integer attempt,
+      String phase,
+      String modelDigest,
+      List<Site> sites,
+      List<RoundRecord> history,
+      long bytesUp,
+      long bytesDown,
+      double seconds,
+      Long peakResidentBytes) {
+    this(
+        job,
+        state,
+        reason,
+        round,
+        rounds,
+        attempt,
+        phase,
+        null,
+        modelDigest,
+        sites,
+        history,
+        bytesUp,
+        bytesDown,
+        seconds,
+        peakResidentBytes);
+  }
+
+  /**
+   * The name of {@link #job()} in the release b11c14c.
+   *
+   * @deprecated use {@link #job()}
+   */
+  @Deprecated
+  public String run() {
+    return job;
   }
 }

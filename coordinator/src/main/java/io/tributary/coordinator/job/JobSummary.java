@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 
 /**
@@ -26,12 +27,12 @@ import io.tributary.common.job.Scores;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobSummary(
-    String job,
+    @Formerly("run") String job,
     String outcome,
     String reason,
     int rounds,
-    Double heldOutLossInitial,
-    Double heldOutLossFinal,
+    @Formerly("heldOutNatsPerByteInitial") Double heldOutLossInitial,
+    @Formerly("heldOutNatsPerByteFinal") Double heldOutLossFinal,
     String modelDigest,
     String modelDirectory,
     long bytesUp,
@@ -46,5 +47,68 @@ public record JobSummary(
   @com.fasterxml.jackson.annotation.JsonIgnore
   public boolean isCompleted() {
     return outcome.equals("completed");
+  }
+
+  /** Without scores and remark. */
+  public JobSummary(
+      String job,
+      String outcome,
+      String reason,
+      int rounds,
+      Double heldOutLossInitial,
+      Double heldOutLossFinal,
+      String modelDigest,
+      String modelDirectory,
+      long bytesUp,
+      long bytesDown,
+      double seconds,
+      Double roundOverheadSecondsMedian,
+      Long peakResidentBytes) {
+    this(
+        job,
+        outcome,
+        reason,
+        rounds,
+        heldOutLossInitial,
+        heldOutLossFinal,
+        modelDigest,
+        modelDirectory,
+        bytesUp,
+        bytesDown,
+        seconds,
+        roundOverheadSecondsMedian,
+        peakResidentBytes,
+        null,
+        null);
+  }
+
+  /**
+   * The name of {@link #job()} in the release b11c14c.
+   *
+   * @deprecated use {@link #job()}
+   */
+  @Deprecated
+  public String run() {
+    return job;
+  }
+
+  /**
+   * The name of {@link #heldOutLossInitial()} in the release b11c14c.
+   *
+   * @deprecated use {@link #heldOutLossInitial()}
+   */
+  @Deprecated
+  public Double heldOutNatsPerByteInitial() {
+    return heldOutLossInitial;
+  }
+
+  /**
+   * The name of {@link #heldOutLossFinal()} in the release b11c14c.
+   *
+   * @deprecated use {@link #heldOutLossFinal()}
+   */
+  @Deprecated
+  public Double heldOutNatsPerByteFinal() {
+    return heldOutLossFinal;
   }
 }

@@ -11,6 +11,7 @@ import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.upgrade.TaskJobs;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
@@ -592,7 +593,10 @@ final class RoundDriver extends Phase {
     }
     UploadStore.UploadFacts facts =
         new UploadStore.UploadFacts(
-            manifest, offer.getWeight(), offer.getMetricsMap(), model.digest());
+            manifest,
+            offer.getWeight(),
+            TaskJobs.newMetrics(offer.getMetricsMap()),
+            model.digest());
     Optional<String> violation =
         facts
             .violation(context.spec(), context.uploadBytes())

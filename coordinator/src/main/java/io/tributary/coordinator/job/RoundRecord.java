@@ -1,10 +1,13 @@
 package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.upgrade.TaskJobs;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -37,7 +40,7 @@ import java.util.stream.Collectors;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundRecord(
-    String job,
+    @Formerly("run") String job,
     int round,
     int attempt,
     String outcome,
@@ -53,6 +56,51 @@ public record RoundRecord(
     double seconds,
     double overheadSeconds,
     List<SitePace> pace) {
+  /** Of a round whose sites all kept pace. */
+  public RoundRecord(
+      String job,
+      int round,
+      int attempt,
+      String outcome,
+      String reason,
+      String startedAt,
+      List<String> selected,
+      List<Site> sites,
+      String baseDigest,
+      String modelDigest,
+      HeldOut heldOut,
+      long bytesUp,
+      long bytesDown,
+      double seconds,
+      double overheadSeconds) {
+    this(
+        job,
+        round,
+        attempt,
+        outcome,
+        reason,
+        startedAt,
+        selected,
+        sites,
+        baseDigest,
+        modelDigest,
+        heldOut,
+        bytesUp,
+        bytesDown,
+        seconds,
+        overheadSeconds,
+        null);
+  }
+
+  /**
+   * The name of {@link #job()} in the release b11c14c.
+   *
+   * @deprecated use {@link #job()}
+   */
+  @Deprecated
+  public String run() {
+    return job;
+  }
 
   /**
    * How a site has behaved in the job so far.
@@ -95,7 +143,15 @@ public record RoundRecord(
       int rejoins,
       Long weight,
       String updateDigest,
-      Map<String, Double> metrics) {}
+      Map<String, Double> metrics) {
+    /** Gives the training loss both of its names. */
+    public Site {
+      if (metrics != null) {
+        metrics = new TreeMap<>(TaskJobs.newMetrics(metrics));
+        metrics.putAll(TaskJobs.oldMetrics(metrics));
+      }
+    }
+  }
 
   /**
    * The loss on the union of the sites' held-out bytes, of which no site counts for more than
@@ -111,9 +167,9 @@ public record RoundRecord(
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record HeldOut(
-      Double loss,
-      double lossTotal,
-      long exampleCount,
+      @Formerly("natsPerByte") Double loss,
+      @Formerly("natsTotal") double lossTotal,
+      @Formerly("byteCount") long exampleCount,
       String reason,
       List<SiteLoss> sites,
       Scores scores,
@@ -142,6 +198,36 @@ public record RoundRecord(
     public String whyNoLoss() {
       return loss == null ? reason : null;
     }
+
+    /**
+     * The name of {@link #loss()} in the release b11c14c.
+     *
+     * @deprecated use {@link #loss()}
+     */
+    @Deprecated
+    public Double natsPerByte() {
+      return loss;
+    }
+
+    /**
+     * The name of {@link #lossTotal()} in the release b11c14c.
+     *
+     * @deprecated use {@link #lossTotal()}
+     */
+    @Deprecated
+    public double natsTotal() {
+      return lossTotal;
+    }
+
+    /**
+     * The name of {@link #exampleCount()} in the release b11c14c.
+     *
+     * @deprecated use {@link #exampleCount()}
+     */
+    @Deprecated
+    public long byteCount() {
+      return exampleCount;
+    }
   }
 
   /**
@@ -156,5 +242,35 @@ public record RoundRecord(
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record SiteLoss(
-      String site, String state, String reason, Double loss, Long exampleCount, Scores scores) {}
+      String site,
+      String state,
+      String reason,
+      @Formerly("natsPerByte") Double loss,
+      @Formerly("byteCount") Long exampleCount,
+      Scores scores) {
+    /** A loss alone. */
+    public SiteLoss(String site, String state, String reason, Double loss, Long exampleCount) {
+      this(site, state, reason, loss, exampleCount, null);
+    }
+
+    /**
+     * The name of {@link #loss()} in the release b11c14c.
+     *
+     * @deprecated use {@link #loss()}
+     */
+    @Deprecated
+    public Double natsPerByte() {
+      return loss;
+    }
+
+    /**
+     * The name of {@link #exampleCount()} in the release b11c14c.
+     *
+     * @deprecated use {@link #exampleCount()}
+     */
+    @Deprecated
+    public Long byteCount() {
+      return exampleCount;
+    }
+  }
 }

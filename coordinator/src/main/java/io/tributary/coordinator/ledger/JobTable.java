@@ -129,14 +129,24 @@ final class JobTable {
           new JobRow(
               runId,
               name,
-              spec(runId, json),
+              null,
               json,
               JobState.valueOf(row.text()),
               row.text(),
               ByteString.copyFrom(row.bytes()),
               Instant.parse(row.text()));
       row.requireChecksum("job " + runId, columns(job));
-      return new Stored(number, job);
+      return new Stored(
+          number,
+          new JobRow(
+              runId,
+              name,
+              spec(runId, json),
+              json,
+              job.state(),
+              job.reason(),
+              job.pseudonymKey(),
+              job.submittedAt()));
     } catch (DateTimeException | IllegalArgumentException e) {
       throw new LedgerFailures.DamagedRowException("job " + runId, e);
     }
@@ -150,8 +160,13 @@ final class JobTable {
     try {
       return JobSpec.fromJson(json.toByteArray());
     } catch (UserErrorException e) {
-      throw new LedgerFailures.DamagedRowException(
-          "job " + runId + " (which holds no job that this version knows)", e);
+      // Its checksum holds, so it is as it was written.
+      throw new UserErrorException(
+          UserErrorException.Kind.REFUSED,
+          "job "
+              + runId
+              + " in the ledger is of a newer version: use the newer program that wrote it. Nothing was changed",
+          e);
     }
   }
 

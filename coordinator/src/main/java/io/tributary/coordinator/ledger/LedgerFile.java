@@ -182,12 +182,7 @@ final class LedgerFile {
     }
     try {
       requireSoundLog();
-      return openedOrClosed(
-          connect(file, "", true),
-          connection -> {
-            inspect(connection);
-            requireNotOlder(connection);
-          });
+      return openedOrClosed(connect(file, "", true), this::inspect);
     } catch (SQLException e) {
       throw LedgerFailures.atOpen(file, e);
     } catch (IOException e) {
@@ -256,21 +251,6 @@ final class LedgerFile {
       if (!findings.equals(List.of("ok"))) {
         throw LedgerFailures.damaged(file, String.join("; ", findings).replace('\n', ' '));
       }
-    }
-  }
-
-  private void requireNotOlder(Connection connection) throws SQLException {
-    int version = Schema.number(connection, "user_version");
-    if (version < schema.version()) {
-      throw new UserErrorException(
-          Kind.REFUSED,
-          "ledger "
-              + file
-              + " has schema version "
-              + version
-              + ", but this program reads version "
-              + schema.version()
-              + ": start the coordinator once, which upgrades it, or use the older program");
     }
   }
 

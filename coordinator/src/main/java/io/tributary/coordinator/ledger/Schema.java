@@ -24,7 +24,7 @@ record Schema(List<String> scripts) {
   static final int APPLICATION_ID = 0x5472694c;
 
   /** What this program writes. */
-  static final Schema CURRENT = load(2);
+  static final Schema CURRENT = load(3);
 
   /** Copies the scripts. */
   Schema {

@@ -128,10 +128,7 @@ public final class CoordinatorHome implements AutoCloseable {
               + version
               + ", but this is a coordinator of layout version "
               + LAYOUT_VERSION
-              + ": use the newer program that wrote it. If none ever did, "
-              + layout
-              + " is damaged: "
-              + MAKE_ANEW);
+              + ": use the newer program that wrote it. Nothing was changed");
     }
   }
 

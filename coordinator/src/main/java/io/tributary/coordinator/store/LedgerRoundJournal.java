@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
@@ -7,6 +8,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +66,7 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
   public static void complete(String runId, Ledger ledger, Path file) throws IOException {
     long bytes =
         ledger.records(runId).stream()
-            .mapToLong(json -> json.getBytes(StandardCharsets.UTF_8).length + 1)
+            .mapToLong(json -> line(json).getBytes(StandardCharsets.UTF_8).length + 1)
             .sum();
     if (Files.exists(file) && Files.size(file) != bytes) {
       new LedgerRoundJournal(runId, ledger, file, Runnable::run).rewrite();
@@ -99,12 +101,23 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
     for (String json : ledger.records(runId)) {
       JsonNode node = Json.MAPPER.readTree(json);
       attempts.add(new Attempt(node.path("round").asInt(), node.path("attempt").asInt()));
-      lines.append(json).append('\n');
+      lines.append(line(json)).append('\n');
     }
     DurableFiles.write(file, lines.toString().getBytes(StandardCharsets.UTF_8));
     written.clear();
     written.addAll(attempts);
     stale = false;
+  }
+
+  /** A record that a released version stored has the keys of that version alone. */
+  private static String line(String stored) {
+    try {
+      return stored.contains("\"run\":") == stored.contains("\"job\":")
+          ? stored
+          : Json.of(Json.MAPPER.readValue(stored, RoundRecord.class));
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void appendLine(String json) throws IOException {

@@ -5,8 +5,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
+import io.tributary.common.upgrade.TaskJobs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +60,20 @@ final class OutDirectory {
       wanted.put("--cluster", "given"); // its spools hold tickets
     }
     if (Files.exists(file)) {
-      requireSame(path, read(file), wanted);
+      ObjectNode found = read(file);
+      if (found.path("format").asInt() > FORMAT) {
+        throw new UserErrorException(
+            Kind.REFUSED,
+            "--out %s has format %s, but this program knows formats up to %s: use the newer program that wrote it. Nothing was changed"
+                .formatted(path, found.get("format"), FORMAT));
+      }
+      byte[] stored = Json.MAPPER.writeValueAsBytes(found.path("job"));
+      if (TaskJobs.isOne(stored)) {
+        found.set("job", Json.MAPPER.readTree(JobSpec.fromJson(stored).toJson()));
+        wanted.set(
+            "job", Json.MAPPER.readTree(TaskJobs.continuing(stored, options.job()).toJson()));
+      }
+      requireSame(path, found, wanted);
     } else {
       requireEmpty(path);
       Files.createDirectories(path);
@@ -93,7 +108,7 @@ final class OutDirectory {
     return identity;
   }
 
-  private static JsonNode read(Path file) throws IOException {
+  private static ObjectNode read(Path file) throws IOException {
     try {
       JsonNode found = Json.MAPPER.readTree(BoundedFile.read(file, MAX_IDENTITY_BYTES));
       if (found instanceof ObjectNode identity) {

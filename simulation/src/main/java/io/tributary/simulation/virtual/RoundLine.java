@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 import io.tributary.coordinator.job.RoundRecord;
 
@@ -34,7 +35,7 @@ public record RoundLine(
     int dropped,
     int late,
     int refused,
-    Double heldOutLoss,
+    @Formerly("heldOutNatsPerByte") Double heldOutLoss,
     long heldOutBytes,
     double virtualSeconds,
     Double wallSeconds,

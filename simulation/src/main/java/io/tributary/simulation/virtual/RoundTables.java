@@ -63,6 +63,9 @@ final class RoundTables {
       throws IOException {
     RoundTables tables = new RoundTables(csv, jsonLines);
     tables.columns.addAll(scored ? SCORES : List.of());
+    tables.columns.add(
+        "heldOutNatsPerByte"); // heldOutLoss by its old name, last so that no column moves
+
     Map<String, JsonNode> measured = tables.measured();
     Files.deleteIfExists(jsonLines);
     Files.writeString(csv, String.join(",", tables.columns) + "\r\n");

@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 import java.util.List;
 
@@ -45,8 +46,8 @@ public record SimulationResult(
     int cohort,
     int quorum,
     int workers,
-    Double initialLoss,
-    Double finalLoss,
+    @Formerly("initialNatsPerByte") Double initialLoss,
+    @Formerly("finalNatsPerByte") Double finalLoss,
     String modelDigest,
     long droppedSites,
     double wallSeconds,

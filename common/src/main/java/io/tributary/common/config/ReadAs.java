@@ -1,0 +1,27 @@
+package io.tributary.common.config;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/** On a file's record whose defaults depend on the version that the file was written for. */
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+public @interface ReadAs {
+  /** A record without components. */
+  Class<? extends Reading> value();
+
+  /** Gives what was read its meaning. */
+  interface Reading {
+    /**
+     * Returns a record of the same type.
+     *
+     * @param read with today's defaults
+     * @param stated the file's keys
+     * @throws IllegalArgumentException if the keys contradict each other
+     */
+    Object meant(Object read, JsonNode stated);
+  }
+}

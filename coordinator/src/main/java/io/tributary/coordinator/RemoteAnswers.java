@@ -1,0 +1,59 @@
+package io.tributary.coordinator;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.page.PageServer.Answer;
+import io.tributary.common.store.Json;
+import java.io.IOException;
+import java.util.Map;
+
+/**
+ * Answers at the sites' port lack the keys of the release b11c14c. That release had no admin API
+ * there, and the commands of b3dad301 on an operator's machine refuse keys that they do not know.
+ */
+final class RemoteAnswers {
+  private static final Map<String, String> RENAMED =
+      Map.of(
+          "run",
+          "job",
+          "task",
+          "objective",
+          "natsPerByte",
+          "loss",
+          "natsTotal",
+          "lossTotal",
+          "byteCount",
+          "exampleCount",
+          "heldOutNatsPerByteInitial",
+          "heldOutLossInitial",
+          "heldOutNatsPerByteFinal",
+          "heldOutLossFinal");
+
+  private RemoteAnswers() {}
+
+  static Answer withoutOldKeys(Answer answer) throws IOException {
+    if (!answer.type().equals("application/json")) {
+      return answer;
+    }
+    JsonNode body = Json.MAPPER.readTree(answer.body());
+    return strip(body) ? Answer.of(answer.code(), body) : answer;
+  }
+
+  private static boolean strip(JsonNode node) {
+    boolean changed = false;
+    for (Map.Entry<String, String> key : RENAMED.entrySet()) {
+      // Counts by a user's own names may have such keys too, but neither `sites`, `site` nor
+      // `rounds` beside them.
+      if (node instanceof ObjectNode record
+          && (node.has("sites") || node.has("site") || node.has("rounds"))
+          && node.path(key.getKey()).equals(node.get(key.getValue()))) {
+        record.remove(key.getKey());
+        changed = true;
+      }
+    }
+    for (JsonNode part : node) {
+      changed |= strip(part);
+    }
+    return changed;
+  }
+}

@@ -1,0 +1,50 @@
+package io.tributary.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.upgrade.TaskJobs;
+import io.tributary.common.wire.Caller;
+import io.tributary.coordinator.ledger.JobRow;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Which jobs a site's client can do, and in which spelling it reads them.
+ *
+ * @param capabilities as in {@link Caller}
+ */
+record SiteVersion(List<String> capabilities) {
+  /** Whether it is the release b11c14c. */
+  boolean isFirstRelease() {
+    return capabilities.contains(Caller.ONLY_TASK_JOBS);
+  }
+
+  /** Why the site is left out of a job. */
+  Optional<String> objection(JobSpec job) {
+    Optional<String> lacking =
+        isFirstRelease()
+            ? TaskJobs.unknownToOldSite(job)
+            : Stream.of(
+                    job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
+                    job.masksUpdates() ? Caller.MASKED_SUMS : null,
+                    job.model().base() != null ? Caller.BASE_MODELS : null)
+                .filter(needed -> needed != null && !capabilities.contains(needed))
+                .findFirst();
+    return lacking.map(what -> "its client lacks " + what + ": this site must upgrade Tributary");
+  }
+
+  /** The stored bytes, whose digest the log names, wherever the site can read them. */
+  ByteString spelling(JobRow job) {
+    if (capabilities.contains(Caller.TASK_JOBS)) {
+      return job.jobJson();
+    }
+    boolean saysTask = TaskJobs.isOne(job.jobJson().toByteArray());
+    if (isFirstRelease() && !saysTask) {
+      return ByteString.copyFrom(TaskJobs.forOldSite(job.spec()));
+    }
+    return saysTask && !isFirstRelease() && !capabilities.isEmpty()
+        ? ByteString.copyFrom(job.spec().toJson())
+        : job.jobJson();
+  }
+}
