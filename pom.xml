@@ -706,6 +706,50 @@
       </properties>
     </profile>
     <profile>
+      <!-- ./tributary compiles without Error Prone, and leaves this mark in the module. The compiler would
+           take its classes as up to date, so the next build with the checks deletes them. -->
+      <id>unchecked-classes</id>
+      <activation>
+        <property>
+          <name>!javac.checks</name>
+        </property>
+        <file>
+          <exists>${basedir}/target/unchecked</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.basedir}/target/classes</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.basedir}/target</directory>
+                      <includes>
+                        <include>unchecked</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- JDK 21 and later lint what a record or a builder does in its constructor; 17 does not know the key. -->
       <id>jdk21-lint</id>
       <activation>
