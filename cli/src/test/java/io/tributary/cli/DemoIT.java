@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The demo as a user starts it: small, and interrupted. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class DemoIT {
   private static final Path DISTRIBUTION = Path.of(System.getProperty("tributary.dist"));
   private static final Path LAUNCHER = DISTRIBUTION.resolve("bin/tributary");
@@ -51,7 +52,6 @@ class DemoIT {
   }
 
   @Test
-  @Tag("slow")
   @Tag("repeats")
   void soItDoesWithTheJobAsItIsShipped() throws Exception {
     small = false;

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Stewards, roles and the audit, by the commands that people give. */
 @Timeout(120)
+@Tag("slow")
 class GovernanceTest extends ExampleFederation {
   @BeforeEach
   void federate() throws Exception {
@@ -77,7 +78,6 @@ class GovernanceTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   @Tag("measures")
   void anApprovedJobBeginsWithinTwoSeconds() throws Exception {
     assertThat(waitForTheSteward()).isLessThan(Duration.ofSeconds(2));
@@ -197,7 +197,6 @@ class GovernanceTest extends ExampleFederation {
     await("audit show --config ~north.yaml --with announced", "stopped");
   }
 
-  @Tag("slow")
   @Test
   void quietHoursInTheMiddleOfAJobFailNoRound() throws Exception {
     add("north.yaml", "policy: {quiet-hours: 00:00-00:01 UTC}");

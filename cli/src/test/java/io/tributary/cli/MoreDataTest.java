@@ -26,11 +26,13 @@ import java.util.TreeMap;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Statistics, databases and pictures, from the examples' files to an answer. */
 @Timeout(300)
+@Tag("slow")
 class MoreDataTest extends ExampleFederation {
   private JsonNode statistics(String name) throws Exception {
     change("statistics.yaml", "(?m)^name: .*", "name: " + name);

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the tests of tributary.py, and the notebook, against the distribution. */
 @Timeout(600)
+@Tag("slow")
 class PythonIT {
   private static final Path EXAMPLES = Path.of("../examples/python").toAbsolutePath().normalize();
 
@@ -53,7 +54,6 @@ class PythonIT {
     python("numpy", "unittest", "test_tributary.Quick");
   }
 
-  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"Hard, 'numpy, pip'", "Real, numpy", "Torch, 'torch, sklearn'"})
   void theOtherClaimsOfThePythonTestsHold(String tests, String needs) throws Exception {
@@ -61,7 +61,6 @@ class PythonIT {
   }
 
   @Test
-  @Tag("slow")
   void theNotebookRunsFromTopToBottom() throws Exception {
     assertThat(
             python(

@@ -31,11 +31,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** A site sees whether its updates were counted, by sentence and by exit code. */
+@Tag("slow")
 final class ReceiptsCommandTest {
   private static final String RUN = "shakespeare.01234567";
   private static final String PSEUDONYM = "0123456789abcdef0123456789abcdef";

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The command as a process: the deployed run's model, and SIGKILL in the middle. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class SimulateIT {
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(8);
   private static final String JOB =
@@ -113,15 +114,13 @@ class SimulateIT {
     return data;
   }
 
-  /** FederationIT compares a plain job with one thread in every build. */
+  /** FederationIT compares a plain job with one thread. */
   @Test
-  @Tag("slow")
   void aSimulatedRunWithTwoThreadsGivesTheDeployedRunsModelBitForBit() throws Exception {
     givesTheDeployedRunsModel(2);
   }
 
   @Test
-  @Tag("slow")
   void soDoesAMaskedJobWithItsMasksAndWithout() throws Exception {
     Files.writeString(job, JOB + "privacy: {masked: true}");
     givesTheDeployedRunsModel(1);
@@ -131,7 +130,6 @@ class SimulateIT {
   }
 
   @Test
-  @Tag("slow")
   void aStudyIsWorkedThroughThoughOneOfItsProcessesIsKilled() throws Exception {
     Path study = Files.createDirectory(directory.resolve("study"));
     List<String> names = List.of("a", "b", "c");
@@ -163,7 +161,6 @@ class SimulateIT {
   }
 
   @Test
-  @Tag("slow")
   void aSweepThatIsKilledGoesOnInTwoProcessesToTheSameDigest() throws Exception {
     String words =
         " sweep --job ../examples/patients/job.yaml --data ../examples/patients/north.csv --sites 3"

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Sweeps and reproductions, held against single simulations. */
 @Timeout(600)
+@Tag("slow")
 class SweepTest {
   private static final Path RECIPES = Path.of("..", "examples", "reproduce");
   private static final String JOB =
@@ -298,7 +299,6 @@ class SweepTest {
   }
 
   @Test
-  @Tag("slow")
   void aLanguageModelEndsWhenItKnowsATextThatOnlyRepeatsItself() throws IOException {
     Files.writeString(directory.resolve("text.txt"), "abcdefg\n".repeat(1_000));
     Files.writeString(
@@ -319,7 +319,6 @@ class SweepTest {
   }
 
   @Test
-  @Tag("slow")
   @Tag("measures")
   void flambysRowIsMet() {
     Path hearts = HeartsDemoIT.hearts();

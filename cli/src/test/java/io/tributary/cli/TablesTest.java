@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /** The examples as they stand, from a file to a prediction at a site, over real TLS. */
 @Timeout(300)
+@Tag("slow")
 class TablesTest extends ExampleFederation {
   @Test
   void aTableBecomesAPredictionAtEverySite() throws Exception {
@@ -386,7 +387,6 @@ class TablesTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void fourHospitalsTogetherAreAsGoodAsAllRowsInOnePlace() throws Exception {
     Path hearts = HeartsDemoIT.hearts();
     copy("hearts");
@@ -408,7 +408,6 @@ class TablesTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void aCoordinatorEvaluatesLessOftenButNeverOnTestData() throws Exception {
     federate("patients");
     change("job.yaml", "rounds: 15", "rounds: 4\nkeep: best\nevaluate: {every: 3, on: test}");

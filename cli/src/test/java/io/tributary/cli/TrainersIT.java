@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * docs/trainers.md, whose scripts need a python3 with NumPy (and PyTorch for one of them).
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class TrainersIT {
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(8);
   private static final Path EXAMPLES = Path.of("..", "examples").toAbsolutePath().normalize();
@@ -134,13 +135,11 @@ class TrainersIT {
     learnTogether(process(python("numpy"), "numpy_mlp.py"), "numpy_mlp");
   }
 
-  @Tag("slow")
   @Test
   void aSiteWithPyTorchAndOneWithDl4jLearnTogether() throws Exception {
     learnTogether(process(python("numpy, torch"), "pytorch_mlp.py"), "pytorch_mlp");
   }
 
-  @Tag("slow")
   @Test
   void shakespeareWithHalfOfTheSitesOnPyTorchEndsWithinOnePercent() throws Exception {
     JobSpec job = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
@@ -150,7 +149,6 @@ class TrainersIT {
   }
 
   /** {@code -Dtributary.rounds=10} runs the job as it is shipped. */
-  @Tag("slow")
   @Tag("repeats")
   @Test
   void soItDoesWithAllSitesAndWholeEpochs() throws Exception {
@@ -203,7 +201,6 @@ class TrainersIT {
   }
 
   @Test
-  @Tag("slow") // NetworkTaskTest trains all three kinds in every build
   void graphsOfDl4jAndSameDiffLearnAtBothSites() throws Exception {
     // The same job by graphs that name their tensors otherwise: describe says what the job needs.
     for (String kind : List.of("computation-graph", "samediff")) {

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -177,6 +178,7 @@ class AdminServerTest {
   }
 
   @Test
+  @Tag("slow")
   void saysThatItHasBegunWhatTakesAWhile() throws Exception {
     desk.change = new CompletableFuture<>();
     HttpResponse<String> response = request("POST", "/v1/jobs/first/pause", token());

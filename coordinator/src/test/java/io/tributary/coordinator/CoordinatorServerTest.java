@@ -43,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -197,6 +198,7 @@ class CoordinatorServerTest {
   }
 
   @Test
+  @Tag("slow")
   void aRoundWithEveryKindOfBadSiteCompletesAndItsRecordSaysSo() throws Exception {
     CoordinatorServer server = start(job(1, 6, 1, 8_000));
     int port = server.port();

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * One bit of a killed coordinator's home is turned: then everything that it had accepted is there
  * after the next start, or that is refused and nothing has changed.
  */
+@Tag("slow")
 class FlippedBitTest {
   private static final int FLIPS = 540;
   private static final int FAST_FLIPS = 50;
@@ -58,7 +59,6 @@ class FlippedBitTest {
   }
 
   @Test
-  @Tag("slow")
   @Tag("repeats")
   void losesNothingInSilenceWhereverItIs() throws IOException {
     assertThat(FLIPS / left.size()).as("flips in each file").isGreaterThanOrEqualTo(20);

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A site with a valid certificate that says hello and then only trickles, beside three that work.
  */
+@Tag("slow")
 class MuteSiteTest {
   private static final int ROUNDS = 6;
   private static final int CONTROL_FRAME = 1;
@@ -56,7 +57,6 @@ class MuteSiteTest {
   }
 
   @Test
-  @Tag("slow")
   @Tag("measures")
   void isGivenUpWithin90SecondsWhenTheJobSaysNothing() throws Exception {
     List<RoundRecord> records = play(null);

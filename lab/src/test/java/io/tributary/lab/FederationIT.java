@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -190,6 +191,7 @@ class FederationIT {
   }
 
   @Test
+  @Tag("slow")
   void theModelIsTheSimulatedOneBitForBitDespiteASecondCoordinatorAndAStop() throws Exception {
     JobSpec job =
         job(JOB.formatted(5, 3, 3, 600_000).replace(": 40", ": 10").replace(": 20000", ": 600000"));

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * own checks make it fail: every receipt is verified, and published models are recomputed.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class SwarmIT {
   /** A leak is then reported where it is found; the swarm looks for it in its coordinator's log. */
   private static final String WATCH_EVERY_BUFFER =
@@ -110,7 +111,6 @@ class SwarmIT {
    * and optimizers do not know each other, so each run tries one of both.
    */
   @TestFactory
-  @Tag("slow")
   Stream<DynamicTest> everyRuleAndEveryOptimizerCommitsARound() {
     List<String> rules = AggregationRules.names();
     List<String> optimizers = ServerRules.names();

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ class ProcessGroupTest {
   }
 
   @Test
+  @Tag("slow")
   void aProcessThatIgnoresTheRequestIsKilled() throws Exception {
     ProcessGroup group = new ProcessGroup();
     ManagedProcess stubborn =

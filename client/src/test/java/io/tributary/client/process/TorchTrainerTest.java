@@ -43,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The PyTorch engine against the site's own, which is the reference. */
+@Tag("slow")
 class TorchTrainerTest {
   private static final String PYTHON =
       System.getenv().getOrDefault("TRIBUTARY_TEST_PYTHON", "/usr/bin/python3");
@@ -217,7 +218,6 @@ class TorchTrainerTest {
     assertThat(found.answers().counts()).isEqualTo(expected.answers().counts());
   }
 
-  @Tag("slow")
   @Test
   void gradientsOfEachPresetWithEachTuningAreThoseOfTheReference() {
     requireSameGradients(job("model: {preset: cnn}", PICTURES, GRADIENT));
@@ -226,7 +226,6 @@ class TorchTrainerTest {
     }
   }
 
-  @Tag("slow")
   @Tag("repeats")
   @ParameterizedTest
   @CsvSource({"shakespeare-tiny", "gpt-small", "llama-tiny", "bert-minilm"})
@@ -337,7 +336,6 @@ class TorchTrainerTest {
     }
   }
 
-  @Tag("slow")
   @Test
   void bf16AndCompiledCodeStayNearTheReference() {
     for (JobSpec job :

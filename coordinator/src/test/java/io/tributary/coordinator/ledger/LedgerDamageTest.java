@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bytes of a filled ledger are overwritten at random: a clear message, or the right answers. */
+@Tag("slow")
 class LedgerDamageTest {
   private static final int TRIES = 200;
   private static final int MAX_BYTES = 64;

@@ -6,10 +6,12 @@ import io.tributary.common.tls.SiteName;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class SqliteLedgerCrashTest {
   @TempDir Path home;
 

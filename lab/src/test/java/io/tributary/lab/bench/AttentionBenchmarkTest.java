@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.model.AttentionRules;
 import io.tributary.lab.bench.AttentionBenchmark.Result;
 import io.tributary.lab.bench.AttentionBenchmark.Sizes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class AttentionBenchmarkTest {
 
   @Test

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.model.AttentionRules;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.TransformerConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class SteadyBenchmarkTest {
 
   @Test

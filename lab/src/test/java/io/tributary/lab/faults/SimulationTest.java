@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** The real coordinator and the real sites keep every promise, whatever goes wrong. */
 class SimulationTest {
-  /** Schedules that every build plays; the slow tests play ten times as many. */
+  /** Schedules that CI plays; every build plays a tenth, and the repeats ten times as many. */
   private static final long SCHEDULES = Long.getLong("tributary.schedules", 1_000);
 
   private static final long[] ONCE_BROKEN = {
@@ -35,6 +35,12 @@ class SimulationTest {
   private static final int MAX_REPORTED = 3;
 
   @Test
+  void everyPromiseIsKeptInTheFirstSchedules() throws InterruptedException {
+    play(1, SCHEDULES / 10);
+  }
+
+  @Test
+  @Tag("slow")
   void everyPromiseIsKeptInEverySchedule() throws InterruptedException {
     play(1, SCHEDULES);
   }
@@ -47,6 +53,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void everyPromiseIsKeptWithMasks() throws InterruptedException {
     play(-SCHEDULES / 16, -1);
   }
@@ -119,6 +126,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void aSeedGivesTheSameCourseAgain() {
     for (long seed = -5; seed <= 40; seed++) {
       Outcome once = Simulation.run(seed);
@@ -131,6 +139,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void theModelIsThatOfTheRunWithoutFaultsWhenTheParticipantsAreTheSame() {
     assertThat(
             LongStream.rangeClosed(1, 400)

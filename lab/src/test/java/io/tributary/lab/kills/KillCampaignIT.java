@@ -22,10 +22,11 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills real processes with SIGKILL, at every named moment and at any instant, and compares the
  * final model's digest with that of a run in which nobody was killed.
  *
- * <p>Random instants are in the slow group: {@code mvn -Pslow verify}; {@code -Dtributary.kills=N}
+ * <p>These campaigns are in the slow group: {@code mvn -Pslow verify}; {@code -Dtributary.kills=N}
  * and {@code -Dtributary.kills.seed=S} set their number and course.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class KillCampaignIT {
   /** Passed once in a run, before the first round. */
   private static final List<CrashMoment> BEFORE_ROUNDS =
@@ -93,7 +94,6 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("slow")
   void aCoordinatorKilledAtEveryMomentPublishesTheSameBits() throws Exception {
     String calm = KillCampaign.calmDigest(ROUNDS, KillCampaign.WIDTH);
     try (KillCampaign campaign = campaign("coordinator-killed", ROUNDS)) {
@@ -136,7 +136,6 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("slow")
   void sitesKilledAtEveryMomentPublishTheSameBits() throws Exception {
     String calm = KillCampaign.calmDigest(ROUNDS, KillCampaign.WIDTH);
     try (KillCampaign campaign = campaign("sites-killed", ROUNDS)) {
@@ -155,7 +154,6 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("slow")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void manyKillsAtAnyInstantLoseNothingAndCountNothingTwice() throws Exception {
     long seed = Long.getLong("tributary.kills.seed", 1);
@@ -211,7 +209,6 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("slow")
   void anAbortedAttemptKeepsItsUpdatesAcrossAKill() throws Exception {
     String calm = KillCampaign.calmDigest(ROUNDS, KillCampaign.WIDTH);
     // Long enough for sites to come back after the coordinator's restart, or after another.

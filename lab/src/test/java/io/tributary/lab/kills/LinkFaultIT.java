@@ -13,12 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bad links and jumping clocks between real processes: the model comes out the same. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class LinkFaultIT {
   private static final int ROUNDS = 2;
 

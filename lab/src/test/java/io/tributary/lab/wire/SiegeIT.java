@@ -77,6 +77,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @org.junit.jupiter.api.condition.EnabledOnOs(org.junit.jupiter.api.condition.OS.LINUX)
+@Tag("slow")
 class SiegeIT {
   private static final Clock CLOCK = Clock.systemUTC();
   private static final Duration MONTH = Duration.ofDays(30);
@@ -146,7 +147,6 @@ class SiegeIT {
   }
 
   @Test
-  @Tag("slow")
   @Tag("measures")
   void thirtyThousandAttacksCostLittleTimeAndMemory() throws Exception {
     arm();
@@ -177,7 +177,6 @@ class SiegeIT {
   }
 
   @Test
-  @Tag("slow")
   @Tag("measures")
   void twoThousandSitesConnectFastAndIdleInLittleMemory() throws Exception {
     List<SslContext> sites = new ArrayList<>();
@@ -217,7 +216,6 @@ class SiegeIT {
   }
 
   @Test
-  @Tag("slow")
   @Tag("measures")
   void aHundredRenewalsUnderLoadCostNoRound() throws Exception {
     await(() -> log().contains("listening on"));

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +90,7 @@ class AttackedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void oneLyingSiteOfFiveRuinsTheMeanButNeitherTheMedianNorMultiKrum() throws IOException {
     assertThat(lossUnderAttackByCleanLoss(AggregationRules.UNBOUNDED)).isGreaterThan(1.2);
     assertThat(lossUnderAttackByCleanLoss(new AggregationRules(new CoordinateMedian())))

@@ -100,6 +100,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -108,6 +109,7 @@ import org.slf4j.LoggerFactory;
  * Real cores with real homes and certificates, in virtual time. A liar changes the real messages on
  * their way.
  */
+@Tag("slow")
 class MaskedJobTest {
   private static final String FOUR = "members: [a, b, c, d]";
   private static final List<String> SITES = List.of("a", "b", "c", "d", "e");

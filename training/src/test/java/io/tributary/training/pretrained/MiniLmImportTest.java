@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * all-MiniLM-L6-v2 from its jar: what the mapped weights compute is what ONNX Runtime computes from
  * the file itself.
  */
+@Tag("slow")
 class MiniLmImportTest {
   private static final int BATCH = 8;
 

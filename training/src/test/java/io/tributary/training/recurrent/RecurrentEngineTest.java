@@ -12,6 +12,7 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.TokenBatch;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -79,6 +80,7 @@ class RecurrentEngineTest {
 
   @ParameterizedTest
   @EnumSource(Cell.class)
+  @Tag("slow")
   void gradientAgreesWithFiniteDifferencesOfTheOracle(Cell cell) {
     RecurrentConfig config = config(cell);
     float[] weights = weights(config, 3);

@@ -12,12 +12,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.deeplearning4j.nn.multilayer.MultiLayerNetwork;
 import org.deeplearning4j.util.ModelSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.factory.Nd4j;
 
 /** DL4J reads our zip by itself, and its network answers as our engine does. */
+@Tag("slow")
 class RecurrentNetworkTest {
   private static final RecurrentConfig CONFIG =
       new RecurrentConfig(RecurrentConfig.Cell.LSTM, 11, 3, 5, 2, 4, null);

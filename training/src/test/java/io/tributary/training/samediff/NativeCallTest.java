@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.nd4j.linalg.api.buffer.DataType;
 import org.nd4j.linalg.api.ndarray.INDArray;
@@ -33,6 +34,7 @@ class NativeCallTest {
 
   /** Without emptying its argument list each call keeps 300 bytes: 60 MB here. */
   @Test
+  @Tag("slow")
   void callsKeepNothing() throws IOException {
     assumeTrue(Files.isReadable(STATUS), "only Linux tells");
     INDArray a = Nd4j.ones(DataType.FLOAT, 2, 2);

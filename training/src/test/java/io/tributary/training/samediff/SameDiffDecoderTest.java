@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -58,6 +59,7 @@ class SameDiffDecoderTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("everyKind")
+  @Tag("slow")
   void cachedLogitsAndGreedyTokensAreTheUncachedOnes(String name, TransformerConfig config) {
     agree(config, 3, 20);
   }

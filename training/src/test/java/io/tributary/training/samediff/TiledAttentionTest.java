@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -136,6 +137,7 @@ class TiledAttentionTest {
 
   @ParameterizedTest
   @MethodSource("all")
+  @Tag("slow")
   void equalsFullAttentionAndItsDifferences(NaiveAttention oracle) {
     try (NodeHarness node = harness(oracle, new TiledAttention(), DataType.DOUBLE, false)) {
       for (int run = 1; run <= 2; run++) { // nothing of the first run may be left in the second

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -22,6 +23,7 @@ import org.nd4j.linalg.api.buffer.DataType;
  * Every block choice in double precision against the oracle: answers, and the gradient of every
  * trained tensor by finite differences. What float would hide shows here.
  */
+@Tag("slow")
 class TransformerGradientsTest {
   private static final int SEQUENCES = 2;
 

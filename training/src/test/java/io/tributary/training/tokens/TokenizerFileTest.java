@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -113,6 +114,7 @@ class TokenizerFileTest {
    * is half of what it checks.
    */
   @Test
+  @Tag("slow")
   void damagedFilesAreUsedOrRefusedWithinBoundedMemory() throws IOException {
     TokenizerFiles.wordPiece().close(); // loads the library, once
     int refused = 0;
