@@ -470,6 +470,7 @@
             <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
+              <TRIBUTARY_CACHE>${project.build.directory}/cache</TRIBUTARY_CACHE>
             </environmentVariables>
             <systemPropertyVariables>
               <tributary.schedules>${tributary.schedules}</tributary.schedules>
@@ -489,6 +490,7 @@
             <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
+              <TRIBUTARY_CACHE>${project.build.directory}/cache</TRIBUTARY_CACHE>
               <TRIBUTARY_JAVA_OPTS>${tests.processes.jvm}</TRIBUTARY_JAVA_OPTS>
             </environmentVariables>
             <excludedGroups>${tests.excluded}</excludedGroups>
