@@ -298,7 +298,7 @@ notes: |
 
   - "A by B" is A divided by B. "Holds" compares the median with the bound. The spread is the smallest and the largest value, with the number of
     steps, rounds or pairs. A shared machine's speed moves by a third, so most claims are ratios within one run.
-  - `./tributary bench` exists only in a checkout. `--only NAME` measures one name again, and `--repeats 5` runs each command five times.
+  - `./tributary bench all` needs a checkout. `--only NAME` measures one name again, and `--repeats 5` runs each command five times.
     The bound for two threads is meant for the median of five runs.
   - `$HEARTS` is a directory with only UCI's four files `processed.*.data` (`--hearts`). `$MNIST` has MNIST's four files (`--mnist`). `$OUT` is a new directory.
   - The peers are the scripts in `lab/peers`. They run on as many threads as we do, before and after us or by turns. On Debian they need

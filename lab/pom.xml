@@ -8,10 +8,10 @@
   </parent>
   <artifactId>tributary-lab</artifactId>
   <name>Tributary lab</name>
-  <description>What proves and measures: fault simulator, scripted peers, benchmarks. Nothing shipped knows it.</description>
+  <description>What proves and measures: fault simulator, scripted peers, benchmarks. No other module knows it.</description>
 
   <properties>
-    <!-- Never published, and no part of what users install. -->
+    <!-- No library: the distribution has it apart, for bench and simulate-faults alone. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
   </properties>
@@ -120,6 +120,38 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>into-the-distribution</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.basedir}/../cli/target/tributary/lab</outputDirectory>
+              <overwrite>true</overwrite>
+              <resources>
+                <resource>
+                  <directory>${project.basedir}</directory>
+                  <includes>
+                    <include>run</include>
+                    <include>peers/*.py</include>
+                  </includes>
+                </resource>
+                <resource>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>${project.build.finalName}.jar</include>
+                  </includes>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <executions>
           <execution>
@@ -137,4 +169,40 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Here, because only this module completes the distribution. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>archives</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${project.basedir}/../cli/src/main/assembly/archives</executable>
+                  <arguments>
+                    <argument>${project.basedir}/../cli/target/tributary</argument>
+                    <argument>${project.version}</argument>
+                    <argument>${natives.platform}</argument>
+                    <argument>${project.basedir}/../cli/target</argument>
+                  </arguments>
+                  <environmentVariables>
+                    <JAVA_HOME>${java.home}</JAVA_HOME>
+                  </environmentVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

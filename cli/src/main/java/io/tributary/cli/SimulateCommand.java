@@ -238,6 +238,7 @@ final class SimulateCommand extends Verb {
 
   @Option(
       names = "--threads",
+      defaultValue = "${env:TRIBUTARY_THREADS:-1}",
       description =
           "Threads that each site trains with, as training.threads in a real site's file. Another"
               + " number rounds differently, so the model's digest changes. Default: ${DEFAULT-VALUE}.")

@@ -4,6 +4,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
 
 /**
@@ -33,7 +34,8 @@ public record SiteTraining(Integer steps, Integer threads) {
   /** The stated number of threads, or as many as there are cores: of its container, if in one. */
   int threadsOrAllCores() {
     return threads == null
-        ? Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors())
+        ? Math.min(
+            MAX_THREADS, ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()))
         : threads;
   }
 

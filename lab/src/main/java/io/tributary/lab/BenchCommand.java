@@ -20,6 +20,7 @@ import picocli.CommandLine.Command;
       BenchAttentionCommand.class,
       BenchDecodeCommand.class,
       BenchDropoutCommand.class,
+      BenchAttackCommand.class,
       BenchFoldCommand.class,
       BenchResumeCommand.class,
       BenchRecoveryCommand.class,

@@ -4,10 +4,10 @@ import io.tributary.cli.Main;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** What {@code ./tributary} of a checkout can do beyond the commands that users install. */
+/** The commands that prove and measure. No site or coordinator has them on its class path. */
 @Command(
     name = "tributary",
-    description = "Prove and measure: only in a checkout.",
+    description = "Prove and measure.",
     mixinStandardHelpOptions = true,
     subcommands = {BenchCommand.class, SimulateFaultsCommand.class},
     synopsisSubcommandLabel = "<noun> <verb>")

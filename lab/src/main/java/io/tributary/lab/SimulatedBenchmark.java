@@ -3,6 +3,7 @@ package io.tributary.lab;
 import io.tributary.cli.Distribution;
 import io.tributary.cli.Verb;
 import io.tributary.cli.simulate.SimulationRequest;
+import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.simulation.virtual.Simulation;
@@ -65,7 +66,17 @@ abstract class SimulatedBenchmark extends Verb {
   final SimulationOptions options(double dropout, Long seed, Path directory) throws IOException {
     Path file = job != null ? job : Distribution.path().resolve("examples/jobs/shakespeare.yaml");
     return new SimulationRequest(
-            file, data, sites, partition, dropout, seed, rounds, sites, null, workers, 1)
+            file,
+            data,
+            sites,
+            partition,
+            dropout,
+            seed,
+            rounds,
+            sites,
+            null,
+            workers,
+            ThreadsVariable.read().orElse(1))
         .resolve(directory);
   }
 

@@ -24,9 +24,11 @@ class DistributionIT {
   }
 
   @Test
-  void hasNothingOfTheLab() throws IOException {
+  void sitesAndCoordinatorsHaveNothingOfTheLabOnTheirClassPath() throws IOException {
     List<Path> jars =
-        files(DISTRIBUTION).stream().filter(file -> file.toString().endsWith(".jar")).toList();
+        files(DISTRIBUTION.resolve("lib")).stream()
+            .filter(file -> file.toString().endsWith(".jar"))
+            .toList();
     assertThat(jars).anyMatch(jar -> jar.getFileName().toString().startsWith("tributary-"));
     for (Path jar : jars) {
       try (ZipFile entries = new ZipFile(jar.toFile())) {
@@ -35,13 +37,22 @@ class DistributionIT {
             .noneMatch(name -> name.startsWith("io/tributary/lab/"));
       }
     }
-    assertThat(DISTRIBUTION.resolve("bench")).doesNotExist();
+  }
+
+  @Test
+  void itsLauncherReachesTheLab(@TempDir Path out) throws Exception {
+    assertThat(
+            run(
+                out,
+                DISTRIBUTION.resolve("bin/tributary").toString(),
+                "simulate-faults",
+                "--schedules",
+                "1"))
+        .isZero();
     assertThat(files(Path.of("peers")))
+        .filteredOn(peer -> peer.toString().endsWith(".py"))
         .isNotEmpty()
-        .allSatisfy(
-            peer ->
-                assertThat(files(DISTRIBUTION))
-                    .noneMatch(file -> file.getFileName().equals(peer.getFileName())));
+        .allSatisfy(peer -> assertThat(DISTRIBUTION.resolve("lab").resolve(peer)).exists());
   }
 
   @Test
