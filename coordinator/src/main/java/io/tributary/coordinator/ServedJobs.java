@@ -734,7 +734,7 @@ final class ServedJobs implements Jobs {
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */
   private JobStatus liveStatus(Job job) {
     JobStatus status = job.runner().status();
-    return job.absent.isEmpty() ? status : withConnections(status);
+    return job.absent.isEmpty() && job.unable.isEmpty() ? status : withConnections(status);
   }
 
   /**
