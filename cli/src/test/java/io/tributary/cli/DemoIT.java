@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The demo as a user starts it: small, and interrupted. */
+@Tag("slow")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class DemoIT {

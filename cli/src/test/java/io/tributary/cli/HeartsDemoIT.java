@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The four hospitals as a user starts them. */
+@Tag("slow")
 @Timeout(600)
 class HeartsDemoIT {
   @TempDir Path directory;
@@ -79,7 +80,6 @@ class HeartsDemoIT {
   }
 
   @Test
-  @Tag("slow")
   void privateRecordsCostTheHospitalsLittle() throws Exception {
     Path out = directory.resolve("out");
     assertThat(

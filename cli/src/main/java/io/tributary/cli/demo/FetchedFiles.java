@@ -1,27 +1,33 @@
 package io.tributary.cli.demo;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.store.Sha256;
+import io.tributary.training.hub.Web;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /**
- * Files that a demo needs and does not bring: fetched by the package manager that has them, checked
+ * Files that a demo needs and does not bring: downloaded, or fetched by a package manager, checked
  * by their SHA-256, and kept for the next time.
  */
 public final class FetchedFiles {
   private static final long LONGEST_FETCH_SECONDS = 600;
   private static final int MAX_QUOTED_CHARACTERS = 600;
+  private static final int MOST_DOWNLOADED_BYTES = 64 << 20;
+  private static final Duration LONGEST_SILENCE = Duration.ofSeconds(10);
 
   private final Path cache;
 
@@ -45,11 +51,22 @@ public final class FetchedFiles {
    * @param what it is, for the user
    * @param name of the file that the command makes in the directory that it runs in
    * @param sha256 64 hexadecimal digits; if the name ends in .gz, of what is packed in it
-   * @param command its words
+   * @param command its words; empty for a download
+   * @param address of a download; null for a command
    * @param instead what the user can do without it
    */
   public record Wanted(
-      String what, String name, String sha256, List<String> command, String instead) {
+      String what, String name, String sha256, List<String> command, URI address, String instead) {
+    /** A file that a command makes. */
+    public Wanted(String what, String name, String sha256, List<String> command, String instead) {
+      this(what, name, sha256, command, null, instead);
+    }
+
+    /** A file to download. */
+    public Wanted(String what, String name, String sha256, URI address, String instead) {
+      this(what, name, sha256, List.of(), address, instead);
+    }
+
     /** The file in a directory of the user's, if it is the right one. */
     public Path in(Path directory) throws IOException {
       Path file = directory.resolve(name);
@@ -73,8 +90,12 @@ public final class FetchedFiles {
     }
     Files.createDirectories(cache);
     try (ScratchDirectory fresh = ScratchDirectory.in(cache, "fetch")) {
-      run(wanted, fresh.path());
       Path fetched = fresh.path().resolve(wanted.name());
+      if (wanted.address() == null) {
+        run(wanted, fresh.path());
+      } else {
+        Files.write(fetched, download(wanted));
+      }
       if (!Files.isRegularFile(fetched)) {
         throw failed(wanted, "it made no file " + wanted.name());
       }
@@ -86,6 +107,15 @@ public final class FetchedFiles {
       Files.move(
           fetched, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       return file;
+    }
+  }
+
+  private static byte[] download(Wanted wanted) {
+    try {
+      return new Web(System.getenv())
+          .read(wanted.address(), MOST_DOWNLOADED_BYTES, LONGEST_SILENCE);
+    } catch (IOException e) {
+      throw failed(wanted, OneLine.of(e));
     }
   }
 
@@ -118,10 +148,13 @@ public final class FetchedFiles {
   }
 
   private static UserErrorException failed(Wanted wanted, String why) {
+    String how =
+        wanted.address() == null
+            ? "by '" + String.join(" ", wanted.command()) + "'"
+            : "from " + wanted.address();
     return new UserErrorException(
         UserErrorException.Kind.FAILED,
-        "%s cannot be fetched by '%s': %s\n%s"
-            .formatted(wanted.what(), String.join(" ", wanted.command()), why, wanted.instead()));
+        "%s cannot be fetched %s: %s\n%s".formatted(wanted.what(), how, why, wanted.instead()));
   }
 
   private static String sha256(Path file) throws IOException {

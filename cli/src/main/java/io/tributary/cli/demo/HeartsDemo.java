@@ -25,6 +25,7 @@ import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -75,8 +76,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
   public static final class Options extends DemoOptions {
     @Option(
         names = "--data",
-        description =
-            "A directory with UCI's four files processed.*.data. Default: fetched by curl.")
+        description = "A directory with UCI's four files processed.*.data. Default: downloaded.")
     private Path data;
 
     @Option(
@@ -237,8 +237,8 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
             "The patients of " + hospital.site(),
             hospital.file(),
             hospital.sha256(),
-            List.of("curl", "-fsSLO", "--max-time", "30", ARCHIVE + hospital.file()),
-            instead);
+            URI.create(ARCHIVE + hospital.file()),
+            instead + ". `tributary demo` runs without a network");
     return Files.readAllBytes(
         options.data != null ? wanted.in(options.data) : FetchedFiles.ofUser().get(wanted));
   }

@@ -3,11 +3,17 @@ package io.tributary.cli.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -63,6 +69,32 @@ class FetchedFilesTest {
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("no-such-program is not installed")
         .hasMessageContaining("Name one by --data");
+  }
+
+  @Test
+  void aDownloadNeedsNoProgramAndItsFailureSaysWhatToDo() throws Exception {
+    AtomicInteger status = new AtomicInteger(503);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          exchange.sendResponseHeaders(status.getAndSet(200), 0);
+          exchange.getResponseBody().write("hello\n".getBytes(StandardCharsets.UTF_8));
+          exchange.close();
+        });
+    server.start();
+    try {
+      URI address = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/f");
+      FetchedFiles.Wanted wanted =
+          new FetchedFiles.Wanted("The file", "f", DIGEST, address, "Name one by --data");
+      assertThatThrownBy(() -> files().get(wanted))
+          .hasMessageContainingAll(address.toString(), "HTTP 503", "--data");
+      assertThat(directory.resolve("cache")).isEmptyDirectory();
+      assertThat(files().get(wanted)).hasContent("hello\n");
+    } finally {
+      server.stop(0);
+    }
   }
 
   private void assertFails(String script, String why) throws IOException {
