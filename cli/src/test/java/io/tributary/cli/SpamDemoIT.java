@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,22 +72,23 @@ class SpamDemoIT {
   }
 
   @Test
+  @Tag("slow")
   void learnsAcrossSitesThatSeeOneKindEach() throws Exception {
+    learns("--model", jar().toString());
+  }
+
+  @Test
+  @Tag("slow")
+  void findsItsEncoderByItself() throws Exception {
+    learns();
+  }
+
+  private void learns(String... model) throws Exception {
     Path output = directory.resolve("out");
-    Process process =
-        demo(
-            output,
-            List.of(
-                "--data",
-                corpus().toString(),
-                "--model",
-                jar().toString(),
-                "--rounds",
-                "2",
-                "--home",
-                directory.resolve("home").toString(),
-                "--output",
-                "json"));
+    List<String> options = new ArrayList<>(List.of(model));
+    options.addAll(List.of("--data", corpus().toString(), "--rounds", "2"));
+    options.addAll(List.of("--home", directory.resolve("home").toString(), "--output", "json"));
+    Process process = demo(output, options);
     assertThat(process.waitFor(15, TimeUnit.MINUTES)).isTrue();
     List<String> lines = Files.readAllLines(output, StandardCharsets.UTF_8);
     assertThat(process.exitValue()).as(String.join("\n", lines)).isZero();

@@ -121,11 +121,11 @@ public final class Corpora {
             .limit(MAILS_WITH_WORDS)
             .mapToObj(all::get)
             .toList();
+    Path encoder = SpamSources.model(null, LiveLine::show);
     LiveLine.show("imports the encoder");
     Path imported = scratch.resolve("minilm");
-    String unusedDigest =
-        PretrainedImport.read(SpamSources.model(null), ImportOptions.DEFAULTS).write(imported);
-    JobSpec job = JobSpec.read(distribution.resolve("examples/jobs/spam.yaml"));
+    String unusedDigest = PretrainedImport.read(encoder, ImportOptions.DEFAULTS).write(imported);
+    JobSpec job = SpamDemo.statedJob(distribution, imported);
     List<Mail> encoded = mails.subList(0, Math.min(mails.size(), ENCODED_MAILS));
     Path file = Files.write(scratch.resolve("mails.jsonl"), SpamSites.lines(encoded));
     DataSource source =

@@ -3,6 +3,7 @@ package io.tributary.cli.demo;
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
+import io.tributary.cli.job.JobChanges;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
@@ -81,15 +82,14 @@ public final class SpamDemo extends Demo<SpamResult> {
   private Prepared prepare(Path directory) throws IOException, InterruptedException {
     LiveLine.show("fetches the mails, if they are not here yet, and reads them");
     mails = readMails();
+    Path source = SpamSources.model(options.model, note -> say("%s", note));
     LiveLine.show("imports the encoder, makes certificates");
-    Path source = SpamSources.model(options.model);
     Path imported = directory.resolve("coordinator/home/imported/minilm");
     Files.createDirectories(imported.getParent());
     String digest = PretrainedImport.read(source, ImportOptions.DEFAULTS).write(imported);
     Path tokenizer = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     Files.copy(imported.resolve(PretrainedModel.TOKENIZER_FILE), tokenizer);
-    JobSpec job =
-        options.job(distribution.resolve("examples/jobs/spam.yaml"), mails.size(), digest);
+    JobSpec job = options.job(statedJob(distribution, imported), mails.size(), digest);
     FederationHome home =
         FederationHome.createWith(
             directory,
@@ -144,6 +144,15 @@ public final class SpamDemo extends Demo<SpamResult> {
               seconds,
               directory);
         });
+  }
+
+  /** The shipped job with the encoder's own tokenizer, whose file differs between hub and jar. */
+  static JobSpec statedJob(Path distribution, Path imported) {
+    String tokenizer = new ModelDirectory(imported).description().textConfig().tokenizer();
+    return JobChanges.apply(
+        JobSpec.read(distribution.resolve("examples/jobs/spam.yaml")),
+        List.of(),
+        Map.of("model.tokenizer", "'" + tokenizer + "'"));
   }
 
   /** The job's head alone: a logistic regression on what the encoder makes of a mail. */
