@@ -9,6 +9,7 @@ import io.tributary.client.data.Table;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
@@ -79,6 +80,7 @@ import picocli.CommandLine.Option;
 final class AttackCommand extends Verb {
   private static final String POISONING = "poisoning";
   private static final List<String> DATA = List.of("hearts", "digits", "spam", "plays");
+  private static final Map<String, String> FOLDERS = Map.of("hearts", "heart", "digits", "mnist");
   private static final int SHADOWS = 64;
   private static final int SHOWN_PICTURES = 6;
   private static final int PICTURE_PIXELS = 84; // of a side, at least
@@ -88,7 +90,7 @@ final class AttackCommand extends Verb {
       split = ",",
       paramLabel = "NAME",
       description =
-          "The data sets: hearts, digits, spam, plays. Default: all four. Poisoning uses only one: the digits if they are listed, else the first.")
+          "The data sets: hearts, digits, spam, plays. Default: all that can be fetched. Poisoning uses only one: the digits if they are listed, else the first.")
   private List<String> on;
 
   @Option(
@@ -358,28 +360,14 @@ final class AttackCommand extends Verb {
         job != null
             ? List.<String>of()
             : on != null ? on : attacks.isEmpty() ? List.of("digits") : DATA) {
-      switch (name) {
-        case "hearts" -> {
-          tables.config = Distribution.path().resolve("examples/hearts/site.yaml");
-          corpora.add(
-              Corpora.rows(
-                  name,
-                  JobSpec.read(tables.config.resolveSibling("job.yaml")),
-                  tables.read(provided("heart", "heart", scratch))));
-          tables.config = null;
+      try {
+        addCorpus(name, scratch, corpora);
+      } catch (UserErrorException e) {
+        // What the user has named or supplied is never dropped, nor the only data set.
+        if (on != null || attacks.isEmpty() || given(FOLDERS.getOrDefault(name, name)) != null) {
+          throw e;
         }
-        case "digits" ->
-            corpora.add(
-                Corpora.digits(
-                    Kinds.with(
-                        JobSpec.read(Distribution.path().resolve("examples/jobs/digits.yaml")),
-                        "model",
-                        new ModelSpec("logistic-regression", null, null, null, null, null, null)),
-                    tables.read(
-                        provided("mcmahan-2nn", "mnist", scratch)
-                            .resolve("t10k-images-idx3-ubyte.gz"))));
-        case "spam" -> corpora.addAll(Corpora.spam(given("spam"), Distribution.path(), scratch));
-        default -> corpora.add(Corpora.plays());
+        out().printf("Going on without %s: %s%n%n", name, OneLine.ofEach(e.getMessage()));
       }
     }
     for (Corpus corpus : corpora) {
@@ -394,6 +382,32 @@ final class AttackCommand extends Verb {
                   corpus.count() < Trial.LEAST_RECORDS ? "" : ", or lower --sites"));
     }
     return corpora;
+  }
+
+  private void addCorpus(String name, Path scratch, List<Corpus> corpora)
+      throws IOException, InterruptedException {
+    switch (name) {
+      case "hearts" -> {
+        Path files = provided("heart", FOLDERS.get(name), scratch);
+        tables.config = Distribution.path().resolve("examples/hearts/site.yaml");
+        corpora.add(
+            Corpora.rows(
+                name, JobSpec.read(tables.config.resolveSibling("job.yaml")), tables.read(files)));
+        tables.config = null;
+      }
+      case "digits" ->
+          corpora.add(
+              Corpora.digits(
+                  Kinds.with(
+                      JobSpec.read(Distribution.path().resolve("examples/jobs/digits.yaml")),
+                      "model",
+                      new ModelSpec("logistic-regression", null, null, null, null, null, null)),
+                  tables.read(
+                      provided("mcmahan-2nn", FOLDERS.get(name), scratch)
+                          .resolve("t10k-images-idx3-ubyte.gz"))));
+      case "spam" -> corpora.addAll(Corpora.spam(given("spam"), Distribution.path(), scratch));
+      default -> corpora.add(Corpora.plays());
+    }
   }
 
   private Path given(String folder) {
