@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** A command that does nothing without one of its verbs. */
+/** A command with verbs. Without one it asks which, unless it overrides {@link #run}. */
 @Command(mixinStandardHelpOptions = true, versionProvider = Version.class)
 public abstract class Noun implements Runnable {
   @Spec private CommandSpec spec;
@@ -19,7 +19,7 @@ public abstract class Noun implements Runnable {
   }
 
   @Override
-  public final void run() {
+  public void run() {
     throw new CommandLine.ParameterException(
         spec.commandLine(),
         "Which of %s? See %s --help"

@@ -135,7 +135,7 @@ abstract class Demo<R> {
       ManagedProcess coordinator = federation.startCoordinator();
       showPage(federation, coordinator);
       List<String> clients = startSites(federation);
-      RoundTable table = new RoundTable(out, unit, JobSpec.read(home.job()).objective());
+      RoundTable table = new RoundTable(out, unit, readJob(home.job()).objective());
       table.header();
       LiveLine.show(JobLine.of(federation.admin(), home.sites().size()));
 
@@ -162,6 +162,10 @@ abstract class Demo<R> {
       }
       return summary;
     }
+  }
+
+  static JobSpec readJob(Path file) {
+    return JobSpec.read(file);
   }
 
   /** Prints the link. A person gets time to follow it: a demo may be over in seconds. */

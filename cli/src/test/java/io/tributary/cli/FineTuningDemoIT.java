@@ -1,0 +1,101 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.Json;
+import io.tributary.training.hub.Hub;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Plain {@code tributary demo}, with a hub and without. */
+@Tag("slow")
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+class FineTuningDemoIT {
+  @TempDir Path directory;
+
+  @Test
+  void aLongThrottleLeadsToTheTinyTransformer() throws Exception {
+    HttpServer hub =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    hub.createContext(
+        "/",
+        exchange -> {
+          exchange.getResponseHeaders().set("Retry-After", "200");
+          exchange.sendResponseHeaders(429, -1);
+          exchange.close();
+        });
+    hub.start();
+    try {
+      JsonNode result =
+          learnsAndSurvivesAKill(
+              Map.of(
+                  "HF_ENDPOINT",
+                  "http://127.0.0.1:" + hub.getAddress().getPort(),
+                  "HF_HUB_CACHE",
+                  directory.resolve("cache").toString(),
+                  "HF_HUB_OFFLINE",
+                  "0"));
+      assertThat(result.get("pretrained").asBoolean()).isFalse();
+      assertThat(directory.resolve("out")).content().contains("throttles", "tiny transformer");
+    } finally {
+      hub.stop(0);
+    }
+  }
+
+  @Test
+  void thePretrainedModelIsFineTuned() throws Exception {
+    JsonNode model = ConfigReader.readYamlKeys(Path.of("../examples/jobs/demo.yaml")).path("model");
+    try {
+      Hub.fromEnvironment()
+          .fetch(
+              model.path("from").asText(),
+              model.path("revision").asText(),
+              (file, done, total) -> {});
+    } catch (UserErrorException e) {
+      Assumptions.abort(e.getMessage());
+    }
+    JsonNode result = learnsAndSurvivesAKill(Map.of());
+    assertThat(result.get("pretrained").asBoolean()).isTrue();
+    assertThat(result.get("model")).isEqualTo(model.get("from"));
+    assertThat(result.get("lossBefore").asDouble()).as("far below chance").isLessThan(6);
+  }
+
+  private JsonNode learnsAndSurvivesAKill(Map<String, String> environment) throws Exception {
+    Path out = directory.resolve("out");
+    ProcessBuilder demo =
+        new ProcessBuilder(
+            System.getProperty("tributary.dist") + "/bin/tributary", "demo", "--output", "json");
+    demo.environment().putAll(environment);
+    Process process = demo.redirectErrorStream(true).redirectOutput(out.toFile()).start();
+    try {
+      assertThat(process.waitFor()).as(Files.readString(out)).isZero();
+    } finally {
+      process.destroy();
+    }
+    String said = Files.readString(out);
+    assertThat(said).contains("while it trained", " 3/4 ", "is back", "your own texts");
+    JsonNode result = Json.MAPPER.readTree(said.lines().reduce("", (earlier, last) -> last));
+    assertThat(
+            Stream.of("sitesStarted", "sitesKilled", "sitesRejoined")
+                .map(key -> result.get(key).asInt()))
+        .containsExactly(4, 1, 1);
+    assertThat(result.get("lossAfter").asDouble()).isLessThan(result.get("lossBefore").asDouble());
+    assertThat(result.get("textAfter")).isNotEqualTo(result.get("textBefore"));
+    assertThat(result.get("seconds").asDouble()).isPositive();
+    return result;
+  }
+}
