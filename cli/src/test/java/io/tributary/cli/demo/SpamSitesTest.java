@@ -54,7 +54,7 @@ class SpamSitesTest {
   }
 
   private static JobSpec job(String... words) {
-    return options(words).job(JOB, 5, "0123456789abcdef".repeat(4));
+    return options(words).job(JobSpec.read(JOB), 5, "0123456789abcdef".repeat(4));
   }
 
   @Test
