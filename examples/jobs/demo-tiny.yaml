@@ -1,7 +1,7 @@
 # What `tributary demo` runs without a hub: the same roles train a byte-level model from scratch.
 name: demo
 seed: 42
-rounds: 8
+rounds: 6
 objective: language-model
 model:
   preset: shakespeare-tiny
@@ -12,7 +12,7 @@ local:
   learning-rate: 0.002
   gradient-clipping-norm: 1.0
   batch-size: 4
-  steps: 100
+  steps: 80
 round:
   cohort: 4
   quorum: 3                       # a round closes without the site that is killed
