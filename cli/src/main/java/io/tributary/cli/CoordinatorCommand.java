@@ -15,8 +15,10 @@ import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.Locale;
 import java.util.Optional;
@@ -27,7 +29,7 @@ import picocli.CommandLine.Option;
 @Command(name = "coordinator", description = "Run the coordinator.")
 final class CoordinatorCommand extends Noun {
   CoordinatorCommand() {
-    super(Start.class, PageCommand.OfCoordinator.class);
+    super(Start.class, PageCommand.OfCoordinator.class, NewWrappingKey.class);
   }
 
   /** {@code coordinator start}. */
@@ -171,6 +173,31 @@ final class CoordinatorCommand extends Noun {
       if (summary.modelDigest() != null) {
         out.printf("model %s%n", summary.modelDigest());
       }
+    }
+  }
+
+  /** {@code coordinator new-wrapping-key}. */
+  @Command(
+      name = "new-wrapping-key",
+      description = "Make the key that wraps the keys of encrypted spools.",
+      footer = {
+        "",
+        "Keep it on another disk than the home, and a copy of it: without it, updates that are",
+        "spooled encrypted when the coordinator stops are lost. State it in coordinator.yaml:",
+        "  spool: {encrypt: true, wrapping-key: FILE}",
+        "",
+        "Example:",
+        "  tributary coordinator new-wrapping-key --out /media/keys/spool.key"
+      })
+  static final class NewWrappingKey extends Verb {
+    @Option(names = "--out", required = true, description = "The file to make; never replaced.")
+    private Path out;
+
+    @Override
+    public Integer call() {
+      SpoolEncryption.createWrappingKey(out, new SecureRandom());
+      out().println(out);
+      return 0;
     }
   }
 }

@@ -13,11 +13,14 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
 import io.tributary.coordinator.store.LogReplay.Round.Outcome;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,6 +42,13 @@ import picocli.CommandLine.Option;
 final class LogReplayCommand extends Verb {
   @Mixin private LogOrigin origin;
   @Mixin private Output output;
+
+  @Option(
+      names = "--wrapping-key",
+      description =
+          "The key file that kept updates were enciphered under, if they were. Default with"
+              + " --config: the one stated there.")
+  private Path wrappingKey;
 
   @Option(
       names = "--scratch",
@@ -68,12 +78,17 @@ final class LogReplayCommand extends Verb {
           "--file holds a log but no updates: name the coordinator by --config or --home");
     }
     StatementVerifier verifier = origin.verifier();
+    SpoolEncryption encryption =
+        Optional.ofNullable(wrappingKey)
+            .or(origin::wrappingKey)
+            .map(key -> SpoolEncryption.withWrappingKey(key, new SecureRandom()))
+            .orElse(SpoolEncryption.NONE);
     if (scratch != null) {
       requireEmpty(scratch);
-      return origin.withLedger(ledger -> replay(ledger, verifier, scratch));
+      return origin.withLedger(ledger -> replay(ledger, verifier, encryption, scratch));
     }
     try (ScratchDirectory own = ScratchDirectory.create("replay")) {
-      return origin.withLedger(ledger -> replay(ledger, verifier, own.path()));
+      return origin.withLedger(ledger -> replay(ledger, verifier, encryption, own.path()));
     } catch (IOException e) {
       throw new UserErrorException(
           Kind.FAILED,
@@ -82,12 +97,14 @@ final class LogReplayCommand extends Verb {
     }
   }
 
-  private int replay(Ledger ledger, StatementVerifier verifier, Path room) {
+  private int replay(
+      Ledger ledger, StatementVerifier verifier, SpoolEncryption encryption, Path room) {
     JobRow run = origin.onlyRun(ledger);
     // Unsigned digests prove nothing.
     SignedLog.of(ledger, run).check(verifier, SignedLog.IGNORED);
     List<LogReplay.Round> rounds =
-        LogReplay.replay(CoordinatorHome.job(origin.home(), run.name()), ledger, run, room);
+        LogReplay.replay(
+            CoordinatorHome.job(origin.home(), run.name()), ledger, run, encryption, room);
     output.print(
         new Result(run.runId(), rounds.stream().map(LogReplayCommand::row).toList()),
         out -> print(out, run, rounds));

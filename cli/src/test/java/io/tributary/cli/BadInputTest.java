@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -324,6 +325,18 @@ class BadInputTest {
   }
 
   @Test
+  void aWrappingKeyIsMadeForItsOwnerAloneAndNeverReplaced() throws IOException {
+    Path key = directory.resolve("spool.key");
+    Ran made = run("coordinator", "new-wrapping-key", "--out", key);
+    assertThat(made.exitCode()).as(made.err()).isZero();
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(key)))
+        .isEqualTo("rw-------");
+    byte[] bytes = Files.readAllBytes(key);
+    refused(run("coordinator", "new-wrapping-key", "--out", key), 3, "spool.key exists");
+    assertThat(key).hasBinaryContent(bytes);
+  }
+
+  @Test
   void generatingFromNoModelSaysSo() {
     refused(
         run("generate", "--model", directory, "--prompt", "x"), 1, "holds no model", "model.json");
@@ -414,6 +427,7 @@ class BadInputTest {
             List.of("coordinator", "start"),
             List.of("client", "start"),
             List.of("client", "explain"),
+            List.of("coordinator", "new-wrapping-key"),
             List.of("job", "submit"),
             List.of("job", "list"),
             List.of("job", "show"),

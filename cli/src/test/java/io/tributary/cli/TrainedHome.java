@@ -28,6 +28,7 @@ import io.tributary.coordinator.round.UpdateReceipt;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.FileModelStore;
 import io.tributary.coordinator.store.JobDirectory;
+import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.coordinator.store.SpoolUploadStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -87,11 +88,13 @@ final class TrainedHome implements AutoCloseable {
   private SpoolUploadStore uploads(JobDirectory directory, JobRow run, boolean keep) {
     return new SpoolUploadStore(
         directory.spool(),
+        directory.keys(),
         keep ? Optional.of(directory.kept()) : Optional.empty(),
         run,
         ledger,
         notary,
         Clock.systemUTC(),
+        SpoolEncryption.NONE,
         Runnable::run,
         CrashPoint.NONE,
         (site, task, done, total) -> {});

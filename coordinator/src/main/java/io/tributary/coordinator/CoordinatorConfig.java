@@ -261,14 +261,33 @@ public record CoordinatorConfig(
    *
    * @param keep whether the updates of published rounds are kept, for {@code tributary log replay};
    *     default: they are erased
+   * @param encrypt whether updates on disk are encrypted, with a key of their round's own that is
+   *     destroyed with the round; default: they are not
+   * @param wrappingKey file of the key that the rounds' keys are wrapped with; {@code tributary
+   *     coordinator new-wrapping-key} makes one
    */
-  public record Spool(Boolean keep) {
-    /** Erased with their round. */
-    public static final Spool DEFAULT = new Spool(null);
+  public record Spool(Boolean keep, Boolean encrypt, String wrappingKey) {
+    /** Erased with their round, not encrypted. */
+    public static final Spool DEFAULT = new Spool(null, null, null);
 
-    /** Fills the default. */
+    /** Not encrypted. */
+    public Spool(Boolean keep) {
+      this(keep, null, null);
+    }
+
+    /** Fills defaults and checks that a key is stated exactly when one is needed. */
     public Spool {
       keep = keep != null && keep;
+      encrypt = encrypt != null && encrypt;
+      if (encrypt && wrappingKey == null) {
+        throw new IllegalArgumentException(
+            "spool.encrypt is true but spool.wrapping-key is missing: make one with `tributary"
+                + " coordinator new-wrapping-key --out FILE` and state FILE");
+      }
+      if (!encrypt && wrappingKey != null) {
+        throw new IllegalArgumentException(
+            "spool.wrapping-key is stated but spool.encrypt is not true: state both or neither");
+      }
     }
   }
 
@@ -293,7 +312,14 @@ public record CoordinatorConfig(
   /** The same, keeping the updates of published rounds. */
   public CoordinatorConfig withKeptSpools() {
     return new CoordinatorConfig(
-        listen, home, tls, admin, limits, new Spool(true), onEvent, syslog);
+        listen,
+        home,
+        tls,
+        admin,
+        limits,
+        new Spool(true, spool.encrypt(), spool.wrappingKey()),
+        onEvent,
+        syslog);
   }
 
   /**
@@ -327,7 +353,10 @@ public record CoordinatorConfig(
         resolved,
         admin,
         limits,
-        spool,
+        new Spool(
+            spool.keep(),
+            spool.encrypt(),
+            resolve("spool.wrapping-key", folder, spool.wrappingKey())),
         onEvent == null ? null : onEvent.resolvedAgainst(folder),
         syslog);
   }

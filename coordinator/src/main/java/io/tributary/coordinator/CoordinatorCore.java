@@ -16,6 +16,7 @@ import io.tributary.coordinator.job.TestData;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.EjectedSites;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
@@ -87,6 +88,7 @@ public final class CoordinatorCore {
    * @param maxQueuedJobs most jobs that wait
    * @param keepSpools whether published rounds' updates, and every model, are kept for {@code log
    *     replay}
+   * @param encryption of updates on disk
    * @param discardDamaged whether a committed update that is damaged on disk is given up at start,
    *     so that its site is asked again
    * @param usableDiskBytes bytes that may still be written in the home
@@ -95,6 +97,7 @@ public final class CoordinatorCore {
       int maxRunningJobs,
       int maxQueuedJobs,
       boolean keepSpools,
+      SpoolEncryption encryption,
       boolean discardDamaged,
       LongSupplier usableDiskBytes) {
     /** One job at a time, nothing kept, all the disk that one asks for. */
@@ -103,8 +106,25 @@ public final class CoordinatorCore {
             CoordinatorConfig.Limits.DEFAULT_RUNNING_JOBS,
             CoordinatorConfig.Limits.DEFAULT_QUEUED_JOBS,
             false,
+            SpoolEncryption.NONE,
             false,
             () -> Long.MAX_VALUE);
+
+    /** With spools that are not encrypted. */
+    public Options(
+        int maxRunningJobs,
+        int maxQueuedJobs,
+        boolean keepSpools,
+        boolean discardDamaged,
+        LongSupplier usableDiskBytes) {
+      this(
+          maxRunningJobs,
+          maxQueuedJobs,
+          keepSpools,
+          SpoolEncryption.NONE,
+          discardDamaged,
+          usableDiskBytes);
+    }
   }
 
   /**
@@ -137,9 +157,10 @@ public final class CoordinatorCore {
   }
 
   /**
-   * Reads the models and accepted updates that the jobs rest on, so that a damaged home is refused
-   * before anything in it is changed: {@link #start} would find the same damage later. Fails with a
-   * {@link UserErrorException} that says what is damaged. The ledger need not be writable yet.
+   * Reads the models, accepted updates and keys that the jobs rest on, so that a damaged home is
+   * refused before anything in it is changed: {@link #start} would find the same damage later.
+   * Fails with a {@link UserErrorException} that says what is damaged. The ledger need not be
+   * writable yet.
    */
   public CompletableFuture<Void> examine() {
     return CompletableFuture.completedFuture(null)

@@ -822,11 +822,13 @@ final class ServedJobs implements Jobs {
     JobDirectory directory = CoordinatorHome.job(home, row.name());
     return new SpoolUploadStore(
         directory.spool(),
+        directory.keys(),
         options.keepSpools() ? Optional.of(directory.kept()) : Optional.empty(),
         row,
         ledger,
         ports.signer(),
         ports.clock(),
+        options.encryption(),
         ports.disk(),
         ports.crash(),
         (site, task, done, total) ->

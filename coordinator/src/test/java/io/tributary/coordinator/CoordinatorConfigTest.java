@@ -102,10 +102,17 @@ class CoordinatorConfigTest {
   }
 
   @Test
-  void spoolsAreKeptOnlyWhenThatIsAskedFor() throws IOException {
+  void spoolsAreEncryptedWithAKeyOrNotAtAll() throws IOException {
     String tls = "home: h\ntls: {directory: d}\n";
     assertThat(read(tls).spool()).isEqualTo(CoordinatorConfig.Spool.DEFAULT);
-    assertThat(read(tls + "spool: {keep: true}\n").spool().keep()).isTrue();
+    CoordinatorConfig config = read(tls + "spool: {keep: true, encrypt: true, wrapping-key: k}\n");
+    assertThat(config.spool())
+        .isEqualTo(new CoordinatorConfig.Spool(true, true, directory.resolve("k").toString()));
     assertThat(read(tls).withKeptSpools().spool().keep()).isTrue();
+    assertThatThrownBy(() -> read(tls + "spool: {encrypt: true}\n"))
+        .hasMessageContaining("spool.wrapping-key is missing")
+        .hasMessageContaining("new-wrapping-key --out FILE");
+    assertThatThrownBy(() -> read(tls + "spool: {wrapping-key: k}\n"))
+        .hasMessageContaining("spool.encrypt is not true");
   }
 }

@@ -129,7 +129,8 @@ class FlippedBitTest {
 
   /** In this process, as production does it, until it has taken up the run. */
   private static void start(StartOptions options) {
-    try (CoordinatorServer server = federation.start("start", 0, 1, options)) {
+    try (CoordinatorServer server =
+        federation.start("start", 0, 1, KilledCoordinator.spool(directory), options)) {
       assertThat(TlsFederation.now(server.jobs().show(KilledCoordinator.JOB)).job().state())
           .isEqualTo("running");
       assertThat(server.failed()).isNotDone();

@@ -7,9 +7,11 @@ import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.UploadStatus;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 
@@ -26,6 +28,10 @@ final class KilledCoordinator {
       new ServerRules(new Adam(null, null, null), 0.1, 0.05, null);
 
   private KilledCoordinator() {}
+
+  static CoordinatorConfig.Spool spool(Path directory) {
+    return new CoordinatorConfig.Spool(false, true, directory.resolve("spool.key").toString());
+  }
 
   /** Leaves a home as {@code DIRECTORY/home}, and the certificates beside it. */
   static void leaveIn(Path directory) throws Exception {
@@ -56,8 +62,10 @@ final class KilledCoordinator {
   /** The directory. */
   public static void main(String[] args) throws Exception {
     Path directory = Path.of(args[0]);
+    SpoolEncryption.createWrappingKey(directory.resolve("spool.key"), new SecureRandom());
     TlsFederation federation = new TlsFederation(directory);
-    CoordinatorServer server = federation.start("home", 0, 1);
+    CoordinatorServer server =
+        federation.start("home", 0, 1, spool(directory), CoordinatorServer.StartOptions.DEFAULT);
     JobSpec job = TlsFederation.job(JOB, OPEN_ROUND, 4).withServer(ADAM);
     CountDownLatch there = new CountDownLatch(4);
     for (Map.Entry<String, Float> site :

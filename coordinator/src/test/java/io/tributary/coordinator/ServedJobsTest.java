@@ -14,10 +14,12 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.coordinator.TlsFederation.LoyalSite;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -205,8 +207,9 @@ class ServedJobsTest {
   }
 
   /** Site a's update is durable and site b has not begun when the first coordinator closes. */
-  private int stopWithOneUpdate() throws Exception {
-    CoordinatorServer first = federation.start("home", 0, 1);
+  private int stopWithOneUpdate(CoordinatorConfig.Spool spool) throws Exception {
+    CoordinatorServer first =
+        federation.start("home", 0, 1, spool, CoordinatorServer.StartOptions.DEFAULT);
     JobView unusedSubmitted = now(first.jobs().submit(job("torn", 1, 2)));
     LoyalSite a = federation.site("a", first.port(), 0.5f, task -> {});
     TlsSite mute =
@@ -236,7 +239,7 @@ class ServedJobsTest {
 
   @Test
   void aDamagedUpdateStopsTheStartUntilItsOperatorGivesItUp() throws Exception {
-    int port = stopWithOneUpdate();
+    int port = stopWithOneUpdate(null);
     byte[] update = Files.readAllBytes(spooled());
     update[7] ^= 1;
     Files.write(spooled(), update);
@@ -250,7 +253,7 @@ class ServedJobsTest {
 
     CoordinatorServer second =
         federation.start(
-            "home", port, 1, new CoordinatorServer.StartOptions(true, CrashPoint.NONE));
+            "home", port, 1, null, new CoordinatorServer.StartOptions(true, CrashPoint.NONE));
     var unusedA = federation.site("a", port, 0.5f, task -> {});
     var unusedB = federation.site("b", port, 0.25f, task -> {});
     assertThat(now(second.jobs().ended("torn")).outcome()).isEqualTo("completed");
@@ -272,7 +275,7 @@ class ServedJobsTest {
   /** The bit flips under a running coordinator: with the last update, or in the fold. */
   private void assertNothingIsPublishedAfterAFlippedBit(
       CrashMoment when, String ending, String said) throws Exception {
-    int port = stopWithOneUpdate();
+    int port = stopWithOneUpdate(null);
     Path file;
     try (Stream<Path> files = Files.walk(directory.resolve("home/runs/torn"))) {
       file = files.filter(one -> one.toString().endsWith(ending)).findFirst().orElseThrow();
@@ -291,7 +294,7 @@ class ServedJobsTest {
           }
         };
     CoordinatorServer second =
-        federation.start("home", port, 1, new CoordinatorServer.StartOptions(false, flip));
+        federation.start("home", port, 1, null, new CoordinatorServer.StartOptions(false, flip));
     var unusedA = federation.site("a", port, 0.5f, task -> {});
     var unusedB = federation.site("b", port, 0.25f, task -> {});
     assertThat(now(second.failed())).hasMessageContaining(said);
@@ -306,12 +309,22 @@ class ServedJobsTest {
   }
 
   @Test
-  void anUpdateSurvivesARestartAndIsErasedWithItsRound() throws Exception {
-    int port = stopWithOneUpdate();
-    CoordinatorServer second = federation.start("home", port, 1);
+  void encryptedUpdatesSurviveARestartAndTheirKeyDiesWithTheRound() throws Exception {
+    Path key = directory.resolve("spool.key");
+    SpoolEncryption.createWrappingKey(key, new SecureRandom());
+    CoordinatorConfig.Spool encrypted = new CoordinatorConfig.Spool(false, true, key.toString());
+    int port = stopWithOneUpdate(encrypted);
+    byte[] plain = new byte[TlsFederation.delta(0.5f).remaining()];
+    TlsFederation.delta(0.5f).get(plain);
+    assertThat(Files.readAllBytes(spooled())).hasSameSizeAs(plain).isNotEqualTo(plain);
+    assertThat(directory.resolve("home/runs/torn/keys")).isNotEmptyDirectory();
+
+    CoordinatorServer second =
+        federation.start("home", port, 1, encrypted, CoordinatorServer.StartOptions.DEFAULT);
     var unusedB = federation.site("b", port, 0.25f, task -> {});
     assertThat(now(second.jobs().ended("torn")).outcome()).isEqualTo("completed");
     second.close();
+    assertThat(directory.resolve("home/runs/torn/keys")).isEmptyDirectory();
     assertThat(directory.resolve("home/runs/torn/spool")).isEmptyDirectory();
   }
 }

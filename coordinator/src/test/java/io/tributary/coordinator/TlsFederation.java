@@ -68,11 +68,15 @@ final class TlsFederation {
   }
 
   CoordinatorServer start(String home, int port, int runningJobs) {
-    return start(home, port, runningJobs, CoordinatorServer.StartOptions.DEFAULT);
+    return start(home, port, runningJobs, null, CoordinatorServer.StartOptions.DEFAULT);
   }
 
   CoordinatorServer start(
-      String home, int port, int runningJobs, CoordinatorServer.StartOptions options) {
+      String home,
+      int port,
+      int runningJobs,
+      CoordinatorConfig.Spool spool,
+      CoordinatorServer.StartOptions options) {
     CoordinatorServer server =
         CoordinatorServer.start(
             new CoordinatorConfig(
@@ -81,7 +85,7 @@ final class TlsFederation {
                 CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()),
                 new CoordinatorConfig.Admin(0),
                 new CoordinatorConfig.Limits(null, null, null, null, null, runningJobs, null),
-                null,
+                spool,
                 null,
                 null),
             options,

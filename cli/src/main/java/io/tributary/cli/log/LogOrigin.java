@@ -13,6 +13,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.HomeLedger;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
@@ -74,6 +75,13 @@ public final class LogOrigin {
   /** Only with {@code --config}. */
   private CoordinatorConfig config() {
     return CoordinatorConfig.read(place.config);
+  }
+
+  /** Returns the key file of enciphered updates that the configuration states, if it does. */
+  public Optional<Path> wrappingKey() {
+    return place.config == null
+        ? Optional.empty()
+        : Optional.ofNullable(config().spool().wrappingKey()).map(Path::of);
   }
 
   /** Returns the verifier of what the root certified. */

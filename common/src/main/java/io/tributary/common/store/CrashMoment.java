@@ -43,7 +43,7 @@ public enum CrashMoment {
   ROUND_PUBLISHED,
   /** {@code model.json} names the new model; the round's spools are still there. */
   HEAD_DESCRIBED,
-  /** The round's spools are erased; the round is not evaluated. */
+  /** The round's spools and key are erased; the round is not evaluated. */
   SPOOLS_ERASED,
   /** The round's record is durable. */
   ROUND_RECORDED,

@@ -16,7 +16,7 @@ public interface ChunkInspector {
    * before included, in any order.
    *
    * @param offset of its first byte in the whole
-   * @param content all of it; its indices may be moved, its bytes not
+   * @param content all of it, deciphered; its indices may be moved, its bytes not
    */
   void inspect(long offset, ByteBuffer content);
 }

@@ -23,7 +23,8 @@ import java.util.Set;
  * chunk was written to reads as zeros; where the manifest wants zeros they are the right content
  * and durable like the rest once the file is forced, so such a chunk counts as had, rightly.
  *
- * <p>Safe for use by several threads. Like every file channel it is closed when a thread is
+ * <p>With a {@link SpoolCipher} the file holds the content enciphered; digests are of the content.
+ * Safe for use by several threads. Like every file channel it is closed when a thread is
  * interrupted inside a call.
  */
 public final class ChunkSpool implements AutoCloseable {
@@ -40,16 +41,23 @@ public final class ChunkSpool implements AutoCloseable {
 
   private final Path file;
   private final Manifest manifest;
+  private final SpoolCipher cipher;
   private final ChunkInspector inspector;
   private final FileChannel channel;
   private final ChunkSet lacking; // all at first; guarded by this
+  private ByteBuffer scratch; // one chunk; guarded by this; none without a cipher
   private final Object forcing = new Object();
   private IOException forceFailure; // guarded by forcing
 
-  private ChunkSpool(Path file, Manifest manifest, ChunkInspector inspector, FileChannel channel) {
-
+  private ChunkSpool(
+      Path file,
+      Manifest manifest,
+      SpoolCipher cipher,
+      ChunkInspector inspector,
+      FileChannel channel) {
     this.file = file;
     this.manifest = manifest;
+    this.cipher = cipher;
     this.inspector = inspector;
     this.channel = channel;
     this.lacking = ChunkSet.all(manifest.chunkCount());
@@ -62,18 +70,21 @@ public final class ChunkSpool implements AutoCloseable {
    * @throws IOException when the file cannot be made or read, or the disk has too little room
    */
   public static ChunkSpool open(Path file, Manifest manifest) throws IOException {
-    return open(file, manifest, ChunkInspector.NONE);
+    return open(file, manifest, SpoolCipher.NONE, ChunkInspector.NONE);
   }
 
   /**
-   * The same with an inspector.
+   * The same for a file that holds its content enciphered.
    *
+   * @param cipher of its own for every (file, manifest): what was written for another manifest must
+   *     read as noise, not as content
    * @param inspector sees every chunk that counts, also those that the file holds already
    */
-  public static ChunkSpool open(Path file, Manifest manifest, ChunkInspector inspector)
+  public static ChunkSpool open(
+      Path file, Manifest manifest, SpoolCipher cipher, ChunkInspector inspector)
       throws IOException {
     FileChannel channel = FileChannel.open(file, OPTIONS, ownerOnly(file));
-    ChunkSpool spool = new ChunkSpool(file, manifest, inspector, channel);
+    ChunkSpool spool = new ChunkSpool(file, manifest, cipher, inspector, channel);
     try {
       spool.findChunks();
       return spool;
@@ -123,7 +134,7 @@ public final class ChunkSpool implements AutoCloseable {
       }
       buffer.clear().limit(length);
       DurableFiles.readFully(channel, offset, buffer, file);
-      buffer.flip();
+      cipher.apply(offset, buffer.flip());
       if (manifest.verifies(i, buffer)) {
         lacking.remove(i);
         inspector.inspect(offset, buffer);
@@ -158,7 +169,11 @@ public final class ChunkSpool implements AutoCloseable {
           "chunk %d does not match the SHA-256 of its manifest".formatted(index));
     }
     inspector.inspect(manifest.chunkOffset(index), data.nioBuffer());
-    write(manifest.chunkOffset(index), data);
+    if (cipher == SpoolCipher.NONE) {
+      write(manifest.chunkOffset(index), data);
+    } else {
+      writeEnciphered(manifest.chunkOffset(index), data);
+    }
     lacking.remove(index);
     return Result.VERIFIED;
   }
@@ -181,6 +196,18 @@ public final class ChunkSpool implements AutoCloseable {
       at += channel.write(bytes, at);
     }
     return at;
+  }
+
+  private void writeEnciphered(long offset, ByteBuf data) throws IOException {
+    if (scratch == null) {
+      scratch = ByteBuffer.allocateDirect(manifest.chunkLength(0)); // no chunk is longer
+    }
+    scratch.clear();
+    for (ByteBuffer part : data.nioBuffers()) {
+      scratch.put(part);
+    }
+    cipher.apply(offset, scratch.flip());
+    long unusedEnd = write(offset, scratch);
   }
 
   /** Returns a copy of the set of chunks that are still needed. */

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -60,10 +61,12 @@ class ChunkSpoolTest {
   void restoresTheContentFromAnyOrderWithDuplicatesAndRestarts(
       @ForAll @IntRange(min = 1, max = 700) int least,
       @ForAll @IntRange(min = 8, max = 90) int chunkBytes,
+      @ForAll boolean enciphered,
       @ForAll long seed)
       throws IOException {
-    // A last chunk of a byte or two could be had by chance: the zeros of a hole might be it.
+    // A last chunk of a byte or two could be had by chance: the noise of a hole might be it.
     int total = least % chunkBytes < 4 ? least + 4 : least;
+    SpoolCipher cipher = enciphered ? keyStream(seed) : SpoolCipher.NONE;
     Random random = new Random(seed);
     byte[] bytes = new byte[total];
     random.nextBytes(bytes);
@@ -76,12 +79,12 @@ class ChunkSpoolTest {
     Path directory = Files.createTempDirectory("spool");
     Path file = directory.resolve("blob");
     ChunkSet had = ChunkSet.none(whole.chunkCount());
-    ChunkSpool spool = ChunkSpool.open(file, whole);
+    ChunkSpool spool = ChunkSpool.open(file, whole, cipher, ChunkInspector.NONE);
     try {
       for (int index : order) {
         if (random.nextInt(5) == 0) {
           spool.close();
-          spool = ChunkSpool.open(file, whole);
+          spool = ChunkSpool.open(file, whole, cipher, ChunkInspector.NONE);
         }
         assertThat(spool.lacking()).isEqualTo(had.complement());
         boolean isNew = had.add(index);
@@ -91,13 +94,25 @@ class ChunkSpoolTest {
       assertThat(spool.complete()).isTrue();
       spool.force();
       byte[] onDisk = Files.readAllBytes(file);
-      assertThat(Manifest.of(file, chunkBytes)).isEqualTo(whole);
+      assertThat(Manifest.of(file, chunkBytes, cipher)).isEqualTo(whole);
+      cipher.apply(0, ByteBuffer.wrap(onDisk));
       assertThat(onDisk).isEqualTo(bytes);
     } finally {
       spool.close();
       Files.delete(file);
       Files.delete(directory);
     }
+  }
+
+  /** Like counter mode: what is added to a byte depends on its place only. */
+  private static SpoolCipher keyStream(long seed) {
+    return (offset, data) -> {
+      for (int i = data.position(); i < data.limit(); i++) {
+        long place = offset + i - data.position();
+        byte stream = (byte) new Random(seed ^ (place * 0x9E3779B97F4A7C15L)).nextInt();
+        data.put(i, (byte) (data.get(i) ^ stream));
+      }
+    };
   }
 
   @Test
@@ -113,6 +128,26 @@ class ChunkSpoolTest {
       assertThat(spool.complete()).isTrue();
     }
     assertThat(file).hasBinaryContent(holey);
+  }
+
+  @Test
+  void aHoleIsNothingUnderACipher() throws IOException {
+    Manifest zeros = Manifest.of(ByteBuffer.allocate(300), CHUNK_BYTES);
+    SpoolCipher cipher = keyStream(5);
+    ChunkSpool.open(file, zeros, cipher, ChunkInspector.NONE).close();
+    try (ChunkSpool spool = ChunkSpool.open(file, zeros, cipher, ChunkInspector.NONE)) {
+      assertThat(spool.lacking()).isEqualTo(ChunkSet.all(3));
+      ByteBuf chunk = Unpooled.wrappedBuffer(new byte[100]);
+      spool.accept(1, chunk);
+      assertThat(chunk).isEqualTo(Unpooled.wrappedBuffer(new byte[100])); // the sender's bytes stay
+      byte[] written = Arrays.copyOfRange(Files.readAllBytes(file), 100, 200);
+      assertThat(written).isNotEqualTo(new byte[100]);
+      cipher.apply(100, ByteBuffer.wrap(written));
+      assertThat(written).isEqualTo(new byte[100]);
+    }
+    try (ChunkSpool spool = ChunkSpool.open(file, zeros, keyStream(6), ChunkInspector.NONE)) {
+      assertThat(spool.lacking()).isEqualTo(ChunkSet.all(3)); // of another key: noise
+    }
   }
 
   @Test
@@ -185,7 +220,8 @@ class ChunkSpoolTest {
 
   @Test
   void showsEveryChunkThatCountsToItsInspectorOnceAlsoThoseOfAnEarlierProcess() throws IOException {
-    try (ChunkSpool spool = ChunkSpool.open(file, manifest)) {
+    SpoolCipher cipher = keyStream(7);
+    try (ChunkSpool spool = ChunkSpool.open(file, manifest, cipher, ChunkInspector.NONE)) {
       spool.accept(9, chunk(9));
       spool.accept(3, chunk(3));
     }
@@ -196,7 +232,7 @@ class ChunkSpoolTest {
           offsets.add(offset);
           bytes.get(seen, (int) offset, bytes.remaining());
         };
-    try (ChunkSpool spool = ChunkSpool.open(file, manifest, inspector)) {
+    try (ChunkSpool spool = ChunkSpool.open(file, manifest, cipher, inspector)) {
       assertThat(offsets).containsExactly(300L, 900L);
       spool.accept(3, chunk(3)); // had already
       assertThatThrownBy(() -> spool.accept(4, chunk(5))).isInstanceOf(ProtocolException.class);

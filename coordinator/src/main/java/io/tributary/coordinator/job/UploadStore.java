@@ -131,8 +131,8 @@ public interface UploadStore {
   void erase(SiteName site, TaskId task);
 
   /**
-   * A round is published or has failed: erases (or keeps for replay) what is left of it. Harmless
-   * when there is nothing left.
+   * A round is published or has failed: erases (or keeps for replay) what is left of it, and
+   * destroys its key. Harmless when there is nothing left.
    */
   void roundEnded(int round);
 }

@@ -14,6 +14,7 @@ import java.util.List;
  * runs/NAME/models/         a model directory: model.json is the head, DIGEST.f32 the weights,
  *                           DIGEST.state what the server's optimizer remembers
  *          /spool/          updates of the open round: ROUND.ATTEMPT/SITE.part
+ *          /keys/           wrapped keys of enciphered spools: ROUND.key
  *          /kept/           folded updates, if they are kept for replay: ROUND/SITE.part
  *          /rounds.jsonl    one record an attempt
  * </pre>
@@ -23,7 +24,7 @@ import java.util.List;
 public record JobDirectory(Path root) {
   /** Makes the directories that every job needs, durably; what exists stays as it is. */
   public void create() throws IOException {
-    for (Path directory : List.of(models(), spool())) {
+    for (Path directory : List.of(models(), spool(), keys())) {
       DurableFiles.createOwnerOnlyDirectories(directory);
     }
     DurableFiles.syncDirectory(root);
@@ -43,6 +44,11 @@ public record JobDirectory(Path root) {
   /** Returns where updates are received. */
   public Path spool() {
     return root.resolve("spool");
+  }
+
+  /** Returns where the wrapped keys of spools are. */
+  public Path keys() {
+    return root.resolve("keys");
   }
 
   /** Returns where folded updates are kept for replay; made when the first is. */

@@ -20,6 +20,7 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
+import io.tributary.common.wire.SpoolCipher;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.ledger.JobRow;
@@ -100,16 +101,19 @@ public final class LogReplay {
   private final JobDirectory directory;
   private final Ledger ledger;
   private final JobRow job;
+  private final SpoolEncryption encryption;
   private final ModelDirectory scratch;
   private final Layout layout;
   private final ModelAggregator fold;
   private final long stateValues;
   private Optional<Digest> stateBefore = Optional.empty(); // as the log names it
 
-  private LogReplay(JobDirectory directory, Ledger ledger, JobRow job, Path scratch) {
+  private LogReplay(
+      JobDirectory directory, Ledger ledger, JobRow job, SpoolEncryption encryption, Path scratch) {
     this.directory = directory;
     this.ledger = ledger;
     this.job = job;
+    this.encryption = encryption;
     this.scratch = new ModelDirectory(scratch);
     this.layout = job.spec().updateLayout();
     this.stateValues = job.spec().serverStateValues();
@@ -124,17 +128,18 @@ public final class LogReplay {
   /**
    * Replays a job; changes nothing of it.
    *
+   * @param encryption to read kept updates that are enciphered
    * @param scratch a directory, made if it is missing; two models and two optimizer states are held
    *     in it meanwhile
    * @return one result a round, from 0
    * @throws UserErrorException when the log cannot be read, or the disk fails
    */
   public static List<Round> replay(
-      JobDirectory directory, Ledger ledger, JobRow job, Path scratch) {
+      JobDirectory directory, Ledger ledger, JobRow job, SpoolEncryption encryption, Path scratch) {
     try {
       DurableFiles.createOwnerOnlyDirectories(scratch);
       Path own = Files.createTempDirectory(scratch, "replay");
-      LogReplay replay = new LogReplay(directory, ledger, job, own);
+      LogReplay replay = new LogReplay(directory, ledger, job, encryption, own);
       try {
         return replay.all();
       } finally {
@@ -313,12 +318,21 @@ public final class LogReplay {
       throw new NotReplayable(
           file + " has " + Files.size(file) + " bytes but had " + row.totalBytes());
     }
-    Digest actual = Manifest.of(file, row.chunkBytes()).digest();
+    SpoolCipher cipher =
+        RoundKeys.ofKept(
+            encryption,
+            SpoolUploadStore.keptRound(directory.kept(), row.round()),
+            job.runId(),
+            row.round(),
+            row.attempt(),
+            row.site(),
+            folded.updateDigest());
+    Digest actual = Manifest.of(file, row.chunkBytes(), cipher).digest();
     if (!actual.equals(folded.updateDigest())) {
       throw new NotReplayable(
           file + " has digest " + actual + " but the log says " + folded.updateDigest());
     }
-    return UpdateSource.file(file);
+    return () -> SpoolUploadStore.reader(file, cipher);
   }
 
   /** Says why a round cannot be folded again. */

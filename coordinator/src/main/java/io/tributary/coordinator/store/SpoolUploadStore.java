@@ -2,6 +2,7 @@ package io.tributary.coordinator.store;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.algorithm.UpdateReader;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.OneLine;
@@ -21,6 +22,7 @@ import io.tributary.common.wire.ChunkSpool;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
+import io.tributary.common.wire.SpoolCipher;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.job.RemoteSum;
@@ -73,7 +75,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * chunks ─► {@link Upload}, {@link ValueCheck} ─► force ─► sign ─► ledger row ─► receipt
  * restart ─► committed files against their rows
- * round over ─► kept or deleted
+ * round over ─► kept or deleted, its key ({@link RoundKeys}) destroyed
  * </pre>
  *
  * <p>What becomes of a file when its site sends no more to it is the ledger's to decide, so that
@@ -131,6 +133,7 @@ public final class SpoolUploadStore implements UploadStore {
   private final Executor pool;
   private final SerialExecutor housekeeping;
   private final Executor writing; // to disk, ahead of commits: one file at a time
+  private final RoundKeys keys;
   private final Path spoolDirectory;
   private final Optional<Path> keptDirectory;
 
@@ -150,31 +153,48 @@ public final class SpoolUploadStore implements UploadStore {
    * Makes a store; nothing on disk changes yet.
    *
    * @param spool an existing directory of its own
+   * @param keys an existing directory of its own, for the rounds' wrapped keys
    * @param kept where folded updates go when their round is published; nothing: they are erased
    * @param job whose updates
    * @param pool where disk work is done
    */
   public SpoolUploadStore(
       Path spool,
+      Path keys,
       Optional<Path> kept,
       JobRow job,
       Ledger ledger,
       ReceiptSigner signer,
       Clock clock,
+      SpoolEncryption encryption,
       Executor pool,
       CrashPoint crash,
       Progress progress) {
-    this(spool, kept, job, ledger, signer, clock, pool, new SerialExecutor(pool), crash, progress);
+    this(
+        spool,
+        keys,
+        kept,
+        job,
+        ledger,
+        signer,
+        clock,
+        encryption,
+        pool,
+        new SerialExecutor(pool),
+        crash,
+        progress);
   }
 
   /** For tests: with an executor of its own for what is written to disk ahead of commits. */
   SpoolUploadStore(
       Path spool,
+      Path keys,
       Optional<Path> kept,
       JobRow job,
       Ledger ledger,
       ReceiptSigner signer,
       Clock clock,
+      SpoolEncryption encryption,
       Executor pool,
       Executor writing,
       CrashPoint crash,
@@ -184,6 +204,7 @@ public final class SpoolUploadStore implements UploadStore {
     this.pool = pool;
     this.housekeeping = new SerialExecutor(pool);
     this.writing = writing;
+    this.keys = new RoundKeys(keys, job.runId(), encryption);
     this.spoolDirectory = spool;
     this.keptDirectory = kept;
     this.layout = job.spec().updateLayout();
@@ -247,7 +268,7 @@ public final class SpoolUploadStore implements UploadStore {
    * @param discarding whether damaged updates are to be discarded
    */
   public CompletableFuture<Void> examine(boolean discarding) {
-    return damages(committed())
+    return damages(committed(), !discarding)
         .thenAccept(
             damages -> {
               if (!discarding) {
@@ -260,12 +281,12 @@ public final class SpoolUploadStore implements UploadStore {
   /**
    * {@inheritDoc}
    *
-   * <p>To be called at every recovery, also without rows: it erases what a crash left of published
-   * rounds when all else is sound.
+   * <p>To be called at every recovery, also without rows: it refuses a wrapping key that is not the
+   * open round's, and erases what a crash left of published rounds when all else is sound.
    */
   @Override
   public CompletableFuture<Void> reopen(List<UploadRow> committed) {
-    return damages(committed)
+    return damages(committed, true)
         .thenAccept(this::requireNone)
         .thenCompose(
             nothing ->
@@ -297,6 +318,8 @@ public final class SpoolUploadStore implements UploadStore {
     Path file = file(row.round(), row.attempt(), row.site());
     ByteBuffer piece = PIECES.get();
     try (FileChannel channel = FileChannel.open(file)) {
+      SpoolCipher cipher =
+          keys.forReading(row.round(), row.attempt(), row.site(), Digest.fromHex(row.digest()));
       long sum = 0;
       for (long chunk = 0; chunk < row.totalBytes(); chunk += row.chunkBytes()) {
         long end = Math.min(row.totalBytes(), chunk + row.chunkBytes());
@@ -304,12 +327,13 @@ public final class SpoolUploadStore implements UploadStore {
         for (long at = chunk; at < end; at += PIECE_BYTES) {
           piece.clear().limit((int) Math.min(PIECE_BYTES, end - at));
           DurableFiles.readFully(channel, at, piece, file);
-          crc.update(piece.flip());
+          cipher.apply(at, piece.flip());
+          crc.update(piece);
         }
         sum += checksum(chunk, crc);
       }
       return channel.size() == row.totalBytes() && sum == upload.committedChecksum.getAsLong();
-    } catch (IOException e) {
+    } catch (IOException | UserErrorException e) {
       return false; // hashing it says what is wrong
     }
   }
@@ -325,13 +349,24 @@ public final class SpoolUploadStore implements UploadStore {
     }
   }
 
-  /** Of these updates; what was examined is not read again. */
-  private CompletableFuture<List<Damage>> damages(List<UploadRow> committed) {
+  /** Of these updates, after the keys: without them every update would look damaged. */
+  private CompletableFuture<List<Damage>> damages(List<UploadRow> committed, boolean keysNeeded) {
     if (examined.isPresent()) {
       return CompletableFuture.completedFuture(
           examined.get().stream().filter(damage -> committed.contains(damage.row())).toList());
     }
-    return check(committed, row -> false);
+    return housekeeping
+        .perform(
+            () -> {
+              SortedSet<Integer> rounds = new TreeSet<>(keys.rounds().tailSet(openRound()));
+              if (keysNeeded) {
+                committed.forEach(row -> rounds.add(row.round()));
+              }
+              for (int round : rounds) {
+                keys.requireReadable(round);
+              }
+            })
+        .thenCompose(nothing -> check(committed, row -> false));
   }
 
   private int openRound() {
@@ -349,11 +384,11 @@ public final class SpoolUploadStore implements UploadStore {
    * update of the open round whose file is damaged or missing out of the round, so that its site is
    * asked to train again. The files stay until the round is over.
    *
-   * @return the sites
+   * @return the sites; fails as {@link #reopen} does on a wrapping key that is not the round's
    */
   public CompletableFuture<List<SiteName>> discardDamaged() {
     int round = openRound();
-    return damages(committed())
+    return damages(committed(), false)
         .thenApply(
             damages -> {
               List<SiteName> sites = new ArrayList<>();
@@ -378,10 +413,14 @@ public final class SpoolUploadStore implements UploadStore {
   @Override
   public UpdateSource source(SiteName site, TaskId task) {
     return () -> {
-      if (standing(site, task).isEmpty()) {
-        throw new IOException("task " + task + " of " + site + " has no update");
-      }
-      return UpdateSource.file(file(task.round(), task.attempt(), site)).open();
+      UploadRow row =
+          standing(site, task)
+              .orElseThrow(
+                  () -> new IOException("task " + task + " of " + site + " has no update"));
+      SpoolCipher cipher =
+          keys.forReading(task.round(), task.attempt(), site, Digest.fromHex(row.digest()));
+      Path file = file(task.round(), task.attempt(), site);
+      return reader(file, cipher);
     };
   }
 
@@ -416,9 +455,9 @@ public final class SpoolUploadStore implements UploadStore {
                     }));
   }
 
-  /** Closes every file; completes when all work that was asked for is done. */
+  /** Closes every file and forgets the keys; completes when all work that was asked for is done. */
   public CompletableFuture<Void> close() {
-    return closeAll(key -> true).thenCompose(nothing -> housekeeping.perform(() -> {}));
+    return closeAll(key -> true).thenCompose(nothing -> housekeeping.perform(keys::close));
   }
 
   /** Closes uploads; completes after them and after all erasing that was asked for before. */
@@ -479,10 +518,13 @@ public final class SpoolUploadStore implements UploadStore {
         return damage(row, file, "has " + Files.size(file) + " bytes but had " + row.totalBytes());
       }
       Digest expected = Digest.fromHex(row.digest());
-      Digest actual = Manifest.of(file, row.chunkBytes()).digest();
+      SpoolCipher cipher = keys.forReading(row.round(), row.attempt(), row.site(), expected);
+      Digest actual = Manifest.of(file, row.chunkBytes(), cipher).digest();
       return actual.equals(expected)
           ? Optional.empty()
           : damage(row, file, "has digest " + actual + " but its receipt says " + expected);
+    } catch (UserErrorException e) {
+      return damage(row, file, "cannot be deciphered: " + e.getMessage());
     } catch (IOException e) {
       return damage(row, file, "cannot be read (" + OneLine.of(e) + ")");
     }
@@ -542,7 +584,7 @@ public final class SpoolUploadStore implements UploadStore {
   /** Deletes or keeps one file, as its row says. Harmless when there is none. */
   void release(int round, int attempt, SiteName site) throws IOException {
     Path file = file(round, attempt, site);
-    release(file, round, attempt, site);
+    boolean unusedReleased = release(file, round, attempt, site);
     if (Files.isDirectory(file.getParent())) {
       DurableFiles.syncDirectory(file.getParent());
     }
@@ -550,19 +592,20 @@ public final class SpoolUploadStore implements UploadStore {
   }
 
   /** Whoever calls it makes the directory durable afterwards: once for all files of it. */
-  private void release(Path file, int round, int attempt, SiteName site) throws IOException {
+  private boolean release(Path file, int round, int attempt, SiteName site) throws IOException {
     Optional<UploadRow> row =
         ledger.upload(job.runId(), round, site).filter(upload -> upload.attempt() == attempt);
     UploadRow.State state = row.map(UploadRow::state).orElse(UploadRow.State.LATE);
     if (state == UploadRow.State.COMMITTED) {
       LOG.warn("{} stays: the ledger still counts on it", file);
-      return;
+      return false;
     }
     if (state == UploadRow.State.FOLDED && keptDirectory.isPresent()) {
       keep(file, round, site);
     } else {
       boolean unusedExisted = Files.deleteIfExists(file);
     }
+    return true;
   }
 
   private void keep(Path file, int round, SiteName site) throws IOException {
@@ -579,37 +622,47 @@ public final class SpoolUploadStore implements UploadStore {
     DurableFiles.syncDirectory(file.getParent());
   }
 
-  /** Releases every file of a round. */
+  /** Releases every file of a round, and destroys (or keeps) its key. */
   void endRound(int round) throws IOException {
+    boolean allReleased = true;
     for (Path directory : attempts()) {
       Matcher name = ATTEMPT.matcher(directory.getFileName().toString());
       if (name.matches() && Integer.parseInt(name.group(1)) == round) {
-        releaseAll(directory, round, Integer.parseInt(name.group(2)));
+        allReleased &= releaseAll(directory, round, Integer.parseInt(name.group(2)));
         DurableFiles.syncDirectory(directory);
         deleteIfEmpty(directory);
       }
     }
+    if (!allReleased) {
+      return;
+    }
     if (keptDirectory.isPresent() && Files.isDirectory(keptRound(keptDirectory.get(), round))) {
+      keys.keep(round, keptRound(keptDirectory.get(), round));
       // Whoever moved something there may have been killed before it was durable.
       DurableFiles.syncDirectory(keptRound(keptDirectory.get(), round));
+    } else {
+      keys.destroy(round);
     }
   }
 
-  private void releaseAll(Path directory, int round, int attempt) throws IOException {
+  private boolean releaseAll(Path directory, int round, int attempt) throws IOException {
+    boolean allReleased = true;
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.toList()) {
         String name = file.getFileName().toString();
         if (name.endsWith(SUFFIX)) { // anything else is none of ours
           SiteName site = new SiteName(name.substring(0, name.length() - SUFFIX.length()));
-          release(file, round, attempt, site);
+          allReleased &= release(file, round, attempt, site);
         }
       }
     }
+    return allReleased;
   }
 
-  /** Rounds of which there is a spool. */
+  /** Rounds of which there is a spool or a key. */
   SortedSet<Integer> rounds() throws IOException {
-    SortedSet<Integer> rounds = new TreeSet<>();
+    SortedSet<Integer> rounds = new TreeSet<>(keys.rounds());
+    rounds.addAll(keys.unnamedRounds());
     for (Path directory : attempts()) {
       Matcher name = ATTEMPT.matcher(directory.getFileName().toString());
       if (name.matches()) {
@@ -636,6 +689,24 @@ public final class SpoolUploadStore implements UploadStore {
     } catch (DirectoryNotEmptyException e) {
       LOG.debug("{} has other updates", directory);
     }
+  }
+
+  /** Reads an update's content through its cipher. */
+  static UpdateReader reader(Path file, SpoolCipher cipher) throws IOException {
+    UpdateReader enciphered = UpdateSource.file(file).open();
+    return new UpdateReader() {
+      @Override
+      public void read(long offsetBytes, ByteBuffer into) throws IOException {
+        int start = into.position();
+        enciphered.read(offsetBytes, into);
+        cipher.apply(offsetBytes, into.duplicate().flip().position(start));
+      }
+
+      @Override
+      public void close() throws IOException {
+        enciphered.close();
+      }
+    };
   }
 
   // ---- rows and receipts ----
@@ -764,6 +835,12 @@ public final class SpoolUploadStore implements UploadStore {
 
     private ChunkSpool openSpool(Manifest offered) throws IOException {
       Path file = file(task.round(), task.attempt(), site);
+      SpoolCipher cipher;
+      try {
+        cipher = keys.forWriting(task.round(), task.attempt(), site, offered.digest());
+      } catch (UserErrorException e) {
+        throw new IOException(e.getMessage(), e); // its operator's matter, not the site's
+      }
       UpdateRules rules = job.spec().update();
       checked = new ValueCheck(layout, rules.maxAbs(), rules.encoding());
       // Masked values are checked as a sum, and a ticket has none.
@@ -781,10 +858,10 @@ public final class SpoolUploadStore implements UploadStore {
           };
       prepare(task.round(), task.attempt());
       try {
-        return ChunkSpool.open(file, offered, inspector);
+        return ChunkSpool.open(file, offered, cipher, inspector);
       } catch (NoSuchFileException e) { // the last other update was erased, its directory with it
         prepare(task.round(), task.attempt());
-        return ChunkSpool.open(file, offered, inspector);
+        return ChunkSpool.open(file, offered, cipher, inspector);
       }
     }
 

@@ -26,6 +26,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.MemoryLedger;
 import io.tributary.coordinator.store.FileModelStore;
+import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.coordinator.store.SpoolUploadStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,6 +135,7 @@ final class World implements SiteGateway, Timer {
     this.models = new ModelDirectory(home.resolve("models"));
     try {
       Files.createDirectories(spool);
+      Files.createDirectories(home.resolve("keys"));
       Files.createDirectories(models.path());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -177,11 +179,13 @@ final class World implements SiteGateway, Timer {
     uploads =
         new SpoolUploadStore(
             spool,
+            home.resolve("keys"),
             Optional.empty(),
             run,
             mortal,
             notary,
             clock,
+            SpoolEncryption.NONE,
             mine::add,
             this::reached,
             (site, task, done, total) ->

@@ -32,7 +32,7 @@ class CoordinatorHomeTest {
       JobDirectory run = home.job("a-job");
       run.create();
       run.create();
-      for (Path made : new Path[] {run.models(), run.spool()}) {
+      for (Path made : new Path[] {run.models(), run.spool(), run.keys()}) {
         assertThat(made).isDirectory();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(made)))
             .isEqualTo("rwx------");

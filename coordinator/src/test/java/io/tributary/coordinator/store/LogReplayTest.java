@@ -1,6 +1,7 @@
 package io.tributary.coordinator.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
@@ -20,6 +21,7 @@ import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.Yogi;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDirectory;
@@ -47,6 +49,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +66,7 @@ class LogReplayTest {
   @TempDir Path home;
   private final Ledger ledger = new MemoryLedger();
   private JobRow run = Samples.RUN;
+  private SpoolEncryption encryption = SpoolEncryption.NONE;
   private boolean keepAll;
   private JobDirectory directory;
   private Path scratch;
@@ -76,11 +80,13 @@ class LogReplayTest {
     SpoolUploadStore uploads =
         new SpoolUploadStore(
             directory.spool(),
+            directory.keys(),
             Optional.of(directory.kept()),
             run,
             ledger,
             new Samples.CountingReceiptSigner(),
             Samples.CLOCK,
+            encryption,
             Runnable::run,
             CrashPoint.NONE,
             (site, task, done, total) -> {});
@@ -155,7 +161,7 @@ class LogReplayTest {
   }
 
   private List<LogReplay.Round> replay() {
-    return LogReplay.replay(directory, ledger, run, scratch);
+    return LogReplay.replay(directory, ledger, run, encryption, scratch);
   }
 
   @Test
@@ -273,7 +279,7 @@ class LogReplayTest {
     Ledger other =
         changing(
             3, body -> body.getFoldedBuilderList().forEach(update -> update.setCountedWeight(7)));
-    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, scratch);
+    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, encryption, scratch);
     assertThat(rounds.get(2).outcome()).isEqualTo(Outcome.REPRODUCED);
     assertThat(rounds.get(3).outcome()).isEqualTo(Outcome.DIFFERENT);
     assertThat(rounds.get(3).detail())
@@ -286,7 +292,7 @@ class LogReplayTest {
             body ->
                 body.getFoldedBuilderList()
                     .forEach(update -> update.clearCountedWeight().clearCountedFactor()));
-    assertThat(LogReplay.replay(directory, older, run, scratch))
+    assertThat(LogReplay.replay(directory, older, run, encryption, scratch))
         .extracting(LogReplay.Round::outcome)
         .containsOnly(Outcome.REPRODUCED);
   }
@@ -301,7 +307,7 @@ class LogReplayTest {
             body ->
                 body.setOptimizerStateDigest(
                     ByteString.copyFrom(Digest.sha256(new byte[9]).bytes())));
-    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, scratch);
+    List<LogReplay.Round> rounds = LogReplay.replay(directory, other, run, encryption, scratch);
     assertThat(rounds)
         .extracting(LogReplay.Round::outcome)
         .containsExactly(
@@ -338,6 +344,19 @@ class LogReplayTest {
     try (var files = Files.list(directory)) {
       return files.toList();
     }
+  }
+
+  @Test
+  void replaysEncipheredUpdatesWithTheWrappingKeyOnly() throws IOException {
+    Path key = home.resolve("wrapping.key");
+    SpoolEncryption.createWrappingKey(key, new SecureRandom());
+    encryption = SpoolEncryption.withWrappingKey(key, new SecureRandom());
+    train();
+    assertThat(replay()).extracting(LogReplay.Round::outcome).containsOnly(Outcome.REPRODUCED);
+    encryption = SpoolEncryption.NONE;
+    assertThatThrownBy(this::replay)
+        .isInstanceOf(UserErrorException.class)
+        .hasMessageContaining("name the wrapping key");
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.tributary.coordinator.ledger.MemoryLedger;
 import io.tributary.coordinator.ledger.TaskRow;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,13 +45,17 @@ class SpoolConcurrencyTest {
   }
 
   private SpoolUploadStore newStore(JobDirectory directory) {
+    Path key = home.resolve("wrapping.key");
+    SpoolEncryption.createWrappingKey(key, new SecureRandom());
     return new SpoolUploadStore(
         directory.spool(),
+        directory.keys(),
         Optional.empty(),
         Samples.RUN,
         ledger,
         new Samples.CountingReceiptSigner(),
         Samples.CLOCK,
+        SpoolEncryption.withWrappingKey(key, new SecureRandom()),
         pool,
         CrashPoint.NONE,
         (site, task, done, total) -> {});
@@ -103,6 +108,7 @@ class SpoolConcurrencyTest {
     assertThat(late.get(120, TimeUnit.SECONDS)).isInstanceOf(Commit.Closed.class);
     store.close().get(120, TimeUnit.SECONDS);
     assertThat(directory.spool()).isEmptyDirectory();
+    assertThat(directory.keys()).isEmptyDirectory();
     for (ByteBuf chunk : chunks) {
       assertThat(chunk.refCnt()).isEqualTo(1); // only the caller's own hold is left
       boolean unusedFreed = chunk.release();

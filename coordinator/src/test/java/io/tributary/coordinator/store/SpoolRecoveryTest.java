@@ -1,6 +1,7 @@
 package io.tributary.coordinator.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.Unpooled;
 import io.tributary.common.config.UserErrorException;
@@ -19,6 +20,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a new process finds: damaged, missing, stale and kept spools. */
+/** What a new process finds: damaged, missing, stale, enciphered and kept spools. */
 class SpoolRecoveryTest {
   private static final String RUN_ID = Samples.RUN.runId();
   private static final TaskId TASK = Samples.task(1, 1);
@@ -36,26 +38,36 @@ class SpoolRecoveryTest {
   @TempDir Path home;
   private final Ledger ledger = Samples.ledgerAtRound(0);
   private JobDirectory directory;
+  private Path wrappingKey;
+  private SpoolEncryption encryption = SpoolEncryption.NONE;
   private Optional<Path> kept = Optional.empty();
 
   @BeforeEach
   void makeRun() throws IOException {
     directory = new JobDirectory(home.resolve("run"));
     directory.create();
+    wrappingKey = home.resolve("wrapping.key");
+    SpoolEncryption.createWrappingKey(wrappingKey, new SecureRandom());
     Samples.openAttempt(ledger, 1, 1);
   }
 
   private SpoolUploadStore newStore() {
     return new SpoolUploadStore(
         directory.spool(),
+        directory.keys(),
         kept,
         Samples.RUN,
         ledger,
         new Samples.CountingReceiptSigner(),
         Samples.CLOCK,
+        encryption,
         Runnable::run,
         CrashPoint.NONE,
         (site, task, done, total) -> {});
+  }
+
+  private void encipher() {
+    encryption = SpoolEncryption.withWrappingKey(wrappingKey, new SecureRandom());
   }
 
   private static void upload(SpoolUploadStore store, SiteName site, ByteBuffer update) {
@@ -86,9 +98,9 @@ class SpoolRecoveryTest {
   }
 
   private static void damage(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.write(ByteBuffer.wrap(new byte[] {77}), 100);
-    }
+    byte[] content = Files.readAllBytes(file);
+    content[100] ^= 1;
+    Files.write(file, content);
   }
 
   private UserErrorException refusal() {
@@ -200,26 +212,104 @@ class SpoolRecoveryTest {
 
   @Test
   void erasesWhatAKillLeftOfPublishedRounds() throws IOException {
+    encipher();
     upload(newStore(), Samples.NORTH, Samples.update(0.5f));
     Samples.publish(ledger, 1, 1); // and dies before it erases
+    assertThat(directory.keys().resolve("1.key")).exists();
     Samples.openAttempt(ledger, 2, 1);
     newStore().reopen(List.of()).join();
     assertThat(directory.spool()).isEmptyDirectory();
+    assertThat(directory.keys()).isEmptyDirectory();
   }
 
   @Test
-  void theEndOfARunLeavesNoSpool() throws IOException {
+  void theEndOfARunLeavesNeitherSpoolNorKey() throws IOException {
+    encipher();
     SpoolUploadStore store = newStore();
     upload(store, Samples.NORTH, Samples.update(0.5f));
     ledger.setJobState(
         RUN_ID, io.tributary.coordinator.ledger.JobState.STOPPED, "its operator ended it");
     store.jobEnded().join();
     assertThat(directory.spool()).isEmptyDirectory();
+    assertThat(directory.keys()).isEmptyDirectory();
   }
 
   @Test
-  void keepsFoldedUpdatesForReplayAndNothingElse() throws IOException {
+  void noContentIsOnDiskInTheClearAndNoTwoSitesLookAlike() throws IOException {
+    encipher();
+    SpoolUploadStore store = newStore();
+    ByteBuffer update = Samples.update(0.5f);
+    upload(store, Samples.NORTH, update);
+    upload(store, Samples.SOUTH, update);
+    byte[] north = Files.readAllBytes(spooled(Samples.NORTH));
+    byte[] south = Files.readAllBytes(spooled(Samples.SOUTH));
+    byte[] content = Samples.content(update);
+    int sameAsContent = 0;
+    int sameAsEachOther = 0;
+    for (int i = 0; i < content.length; i++) {
+      sameAsContent += north[i] == content[i] ? 1 : 0;
+      sameAsEachOther += north[i] == south[i] ? 1 : 0;
+    }
+    assertThat(sameAsContent).isLessThan(content.length / 50); // chance is 1 in 256
+    assertThat(sameAsEachOther).isLessThan(content.length / 50);
+    newStore().reopen(committed()).join();
+    Samples.publish(ledger, 1, 1);
+    store.roundEnded(1);
+    assertThat(directory.keys()).isEmptyDirectory();
+  }
+
+  @Test
+  void anotherManifestForTheSameTaskGetsAnotherKeyStream() throws IOException {
+    encipher();
+    SpoolUploadStore store = newStore();
+    ByteBuffer zeros = Samples.update(0f);
+    ByteBuffer other = Samples.update(0f);
+    other.putFloat(other.limit() - 4, 1f); // differs in the last chunk only
+    byte[] first = firstChunkOnDisk(store, zeros);
+    byte[] second = firstChunkOnDisk(store, other);
+    assertThat(Arrays.mismatch(first, second)).isBetween(0, 4);
+  }
+
+  private byte[] firstChunkOnDisk(SpoolUploadStore store, ByteBuffer update) throws IOException {
+    Manifest manifest = Samples.manifest(update);
+    assertThat(store.open(Samples.NORTH, TASK, manifest).join().contains(0)).isTrue();
+    store.chunk(Samples.NORTH, TASK, 0, Unpooled.wrappedBuffer(update.slice(0, 512))).join();
+    return Arrays.copyOf(Files.readAllBytes(spooled(Samples.NORTH)), 512);
+  }
+
+  @Test
+  void anotherWrappingKeyIsRefusedBeforeAnythingIsRead() throws IOException {
+    encipher();
+    upload(newStore(), Samples.NORTH, Samples.update(0.5f));
+    Files.delete(wrappingKey);
+    SpoolEncryption.createWrappingKey(wrappingKey, new SecureRandom());
+    encipher();
+    assertThat(refusal())
+        .hasMessageContaining(directory.keys().resolve("1.key").toString())
+        .hasMessageContaining("does not open with wrapping key " + wrappingKey);
+    assertThatThrownBy(() -> newStore().discardDamaged().join())
+        .hasCauseInstanceOf(UserErrorException.class);
+    assertThat(committed()).hasSize(1);
+  }
+
+  @Test
+  void encryptionThatIsSwitchedInTheMiddleOfARoundIsRefused() throws IOException {
+    upload(newStore(), Samples.NORTH, Samples.update(0.5f));
+    encipher();
+    assertThat(refusal()).hasMessageContaining("without spool.encrypt");
+    encryption = SpoolEncryption.NONE;
+    newStore().reopen(committed()).join();
+    encipher();
+    assertThat(newStore().discardDamaged().join()).containsExactly(Samples.NORTH);
+    upload(newStore(), Samples.NORTH, Samples.update(0.5f));
+    encryption = SpoolEncryption.NONE;
+    assertThat(refusal()).hasMessageContaining("start with spool.encrypt");
+  }
+
+  @Test
+  void keepsFoldedUpdatesAndTheirKeyForReplayAndNothingElse() throws IOException {
     kept = Optional.of(directory.kept());
+    encipher();
     SpoolUploadStore store = newStore();
     upload(store, Samples.NORTH, Samples.update(0.5f));
     var unusedLacking = store.open(Samples.SOUTH, TASK, Samples.manifest(Samples.update(1))).join();
@@ -229,11 +319,22 @@ class SpoolRecoveryTest {
     for (int i = 0; i < 2; i++) { // the second time as after a kill
       newStore().roundEnded(1);
       assertThat(directory.spool()).isEmptyDirectory();
+      assertThat(directory.keys()).isEmptyDirectory();
       List<String> names = new ArrayList<>();
       try (var files = Files.list(directory.kept().resolve("1"))) {
         files.forEach(file -> names.add(file.getFileName().toString()));
       }
-      assertThat(names).containsExactly("north.part");
+      assertThat(names).containsExactlyInAnyOrder("north.part", "round.key");
     }
+  }
+
+  @Test
+  void anEncipheredUpdateThatChangedDuringTheFoldIsFound() throws IOException {
+    encipher();
+    SpoolUploadStore store = newStore();
+    upload(store, Samples.NORTH, Samples.update(0.5f));
+    store.verify().join();
+    damage(spooled(Samples.NORTH));
+    assertThat(store.verify()).isCompletedExceptionally();
   }
 }

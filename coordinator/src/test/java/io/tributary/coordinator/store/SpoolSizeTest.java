@@ -50,11 +50,13 @@ class SpoolSizeTest {
     store =
         new SpoolUploadStore(
             directory.spool(),
+            directory.keys(),
             Optional.empty(),
             Samples.RUN,
             ledger,
             new Samples.CountingReceiptSigner(),
             Samples.CLOCK,
+            SpoolEncryption.NONE,
             Runnable::run,
             CrashPoint.NONE,
             (site, task, done, total) -> {});

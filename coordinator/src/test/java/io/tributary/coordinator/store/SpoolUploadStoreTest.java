@@ -52,11 +52,13 @@ class SpoolUploadStoreTest {
   private SpoolUploadStore newStore(CrashPoint crash) {
     return new SpoolUploadStore(
         directory.spool(),
+        directory.keys(),
         Optional.empty(),
         Samples.RUN,
         ledger,
         new Samples.CountingReceiptSigner(),
         Samples.CLOCK,
+        SpoolEncryption.NONE,
         Runnable::run,
         crash,
         (site, task, done, total) -> progress.add(done));

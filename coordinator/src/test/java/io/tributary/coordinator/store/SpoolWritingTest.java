@@ -35,11 +35,13 @@ class SpoolWritingTest {
     Samples.openAttempt(ledger, 4, 1);
     return new SpoolUploadStore(
         directory.spool(),
+        directory.keys(),
         Optional.empty(),
         Samples.RUN,
         ledger,
         new Samples.CountingReceiptSigner(),
         Samples.CLOCK,
+        SpoolEncryption.NONE,
         Runnable::run,
         background::add,
         CrashPoint.NONE,

@@ -170,11 +170,14 @@ final class Invariants {
         content -> Digest.sha256(content).hex());
   }
 
+  /** Of an enciphered update only the length is seen; recovery hashes what it deciphers. */
   private String digest(byte[] content, UploadRow row) {
     if (content.length != row.totalBytes()) {
       return "of " + content.length + " bytes";
     }
-    return Manifest.of(ByteBuffer.wrap(content), row.chunkBytes()).digest().hex();
+    return world.schedule.keeping().enciphered()
+        ? row.digest()
+        : Manifest.of(ByteBuffer.wrap(content), row.chunkBytes()).digest().hex();
   }
 
   /** Computes the digest of a file's content. */
@@ -285,6 +288,7 @@ final class Invariants {
   /** What the federation still owes, once the run has ended and nothing goes wrong. */
   Optional<Violation> unsettled(JobRow run) {
     List<String> left = new ArrayList<>(disk.names(home + "/spool"));
+    left.addAll(disk.names(home + "/keys"));
     if (!left.isEmpty()) {
       return Optional.of(new Violation(Promise.SPOOL_IS_EMPTIED, "left behind: " + left));
     }

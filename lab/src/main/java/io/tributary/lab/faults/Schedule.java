@@ -73,11 +73,12 @@ public record Schedule(
   /**
    * What the coordinator does with updates on its disk.
    *
+   * @param enciphered while they wait
    * @param kept after their round is published
    */
-  public record Keeping(boolean kept) {
-    /** Erased with their round. */
-    public static final Keeping PLAIN = new Keeping(false);
+  public record Keeping(boolean enciphered, boolean kept) {
+    /** As they came, and erased. */
+    public static final Keeping PLAIN = new Keeping(false, false);
   }
 
   /** Copies the faults. */
@@ -213,8 +214,7 @@ public record Schedule(
       // Under a mask the reference could not tell which of two different updates was folded.
       boolean noisy = !masked && random.nextInt(4) == 0;
       boolean twin = !masked && random.nextInt(8) == 0;
-      int unusedDraw = random.nextInt(6); // so that old seeds mean what they did
-      Keeping keeping = new Keeping(random.nextInt(6) == 0);
+      Keeping keeping = new Keeping(random.nextInt(6) == 0, random.nextInt(6) == 0);
       long horizon = 5_000 + random.nextLong(LONGEST_FAULTS_MILLIS / 2);
       List<Fault> faults = new ArrayList<>();
       for (int i = Math.min(random.nextInt(MAX_FAULTS + 1), 1 + random.nextInt(MAX_FAULTS));

@@ -10,11 +10,13 @@ import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.LedgerException;
+import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.lab.faults.Fault.Trigger;
 import io.tributary.lab.faults.process.FakeProcess;
 import io.tributary.lab.faults.process.ProcessEnded;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +31,9 @@ import java.util.function.Function;
 final class SimulatedCoordinator extends SimulatedHost {
   private static final Pace PACE = new Pace(250, 500, 60_000);
 
+  /** Beside the home: on another disk in earnest. */
+  private static final String WRAPPING_KEY = "wrapping.key";
+
   private final Set<Integer> ledgerErrors;
   private CoordinatorCore core; // null while the host is down
   private int transactions; // in this life
@@ -40,6 +45,7 @@ final class SimulatedCoordinator extends SimulatedHost {
       List<Integer> diskErrors,
       List<Integer> ledgerErrors) {
     super(world, "coordinator", deaths, diskErrors);
+    install(WRAPPING_KEY, new byte[SpoolEncryption.WRAPPING_KEY_BYTES]);
     this.ledgerErrors = new HashSet<>(ledgerErrors);
     if (world.schedule.job().model().base() != null) {
       FakeBase.install(disk);
@@ -69,7 +75,7 @@ final class SimulatedCoordinator extends SimulatedHost {
             new LifeLedger(world.build.ledger(world.rows, life), new LedgerFaults(life)),
             Simulation.LIMITS,
             PACE,
-            options(),
+            options(home),
             new CoordinatorCore.Ports(
                 owner,
                 timer,
@@ -104,13 +110,16 @@ final class SimulatedCoordinator extends SimulatedHost {
     }
   }
 
-  private CoordinatorCore.Options options() {
+  private CoordinatorCore.Options options(Path home) {
     Schedule.Keeping keeping = world.schedule.keeping();
     CoordinatorCore.Options standard = CoordinatorCore.Options.DEFAULT;
     return new CoordinatorCore.Options(
         standard.maxRunningJobs(),
         standard.maxQueuedJobs(),
         keeping.kept(),
+        keeping.enciphered()
+            ? SpoolEncryption.withWrappingKey(home.resolveSibling(WRAPPING_KEY), new SecureRandom())
+            : standard.encryption(),
         standard.discardDamaged(),
         standard.usableDiskBytes());
   }

@@ -69,6 +69,18 @@ abstract class SimulatedHost {
     }
   }
 
+  /** So is a file beside it. */
+  final void install(String file, byte[] content) {
+    FileSystem installer = disk.mount(DiskFaults.NONE);
+    try {
+      DurableFiles.writeOwnerOnly(installer.getPath(HOME).resolveSibling(file), content);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      FakeDisk.unmount(installer);
+    }
+  }
+
   /** Starts the program. Anything it throws ends the process. */
   abstract void start(FakeProcess life, Path home);
 

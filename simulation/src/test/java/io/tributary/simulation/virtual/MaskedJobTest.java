@@ -73,6 +73,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -497,7 +498,11 @@ class MaskedJobTest {
                 .toList());
     assertThat(
             LogReplay.replay(
-                CoordinatorHome.job(directory, "job"), ledger, row(), directory.resolve("scratch")))
+                CoordinatorHome.job(directory, "job"),
+                ledger,
+                row(),
+                SpoolEncryption.NONE,
+                directory.resolve("scratch")))
         .hasSize(3)
         .allMatch(round -> round.outcome() == LogReplay.Round.Outcome.REPRODUCED);
     SITES.forEach(site -> assertThat(keyOf(site).getParent()).isEmptyDirectory());
