@@ -362,7 +362,8 @@ class BadInputTest {
     assertThat(command.getCommandSpec().positionalParameters())
         .as(command.getCommandSpec().qualifiedName())
         .allMatch(named -> List.of("NAME", "JOB", "LINE|FILE").contains(named.paramLabel()));
-    assertThat(command.getCommandSpec().findOption("--run")).isNull();
+    assertThat(command.getCommandSpec().options())
+        .noneMatch(option -> option.longestName().equals("--run") && !option.hidden());
     command.getSubcommands().values().forEach(BadInputTest::namesJobs);
   }
 

@@ -17,8 +17,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The options that say which log is meant and which signatures are valid. */
 public final class LogOrigin {
@@ -29,7 +31,15 @@ public final class LogOrigin {
       arity = "0..1",
       paramLabel = "NAME",
       description = "The job's name or run id. Default: the only one in the ledger.")
-  private String run;
+  private String name;
+
+  @Option(names = "--run", paramLabel = "NAME", hidden = true)
+  private String nameByFlag;
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec command;
+
+  private boolean noted;
 
   @Option(
       names = "--ca",
@@ -52,8 +62,26 @@ public final class LogOrigin {
     private Path file;
   }
 
+  /** The job that was named, in either spelling; or null. */
+  private String run() {
+    if (nameByFlag == null) {
+      return name;
+    }
+    if (name != null) {
+      throw new UserErrorException(
+          Kind.USAGE,
+          "the job is named twice (%s and --run %s): leave --run out".formatted(name, nameByFlag));
+    }
+    if (!noted) {
+      noted = true;
+      command.commandLine().getErr().println("note: --run NAME is now written NAME");
+    }
+    return nameByFlag;
+  }
+
   /** Returns the file, or null when a ledger is meant. */
   public Path file() {
+    String run = run();
     if (place.file != null && run != null) {
       throw new UserErrorException(
           Kind.USAGE,
@@ -107,6 +135,7 @@ public final class LogOrigin {
 
   /** Returns the stated runs: one when a job is named, or else all. */
   public List<JobRow> runs(Ledger ledger) {
+    String run = run();
     List<JobRow> all = ledger.jobs();
     List<JobRow> meant =
         all.stream()
