@@ -53,6 +53,18 @@ public record CoordinatorConfig(
   }
 
   /**
+   * Without a command for events, and without syslog.
+   *
+   * @deprecated state {@code onEvent} and {@code syslog} too
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public CoordinatorConfig(
+      Listen listen, String home, TlsFiles tls, Admin admin, Limits limits, Spool spool) {
+    this(listen, home, tls, admin, limits, spool, null, null);
+  }
+
+  /**
    * Where sites connect.
    *
    * @param host address to listen on; default 0.0.0.0
@@ -111,6 +123,23 @@ public record CoordinatorConfig(
                 + " both out if receipts.pem and receipts-key.pem stand beside the certificate, and"
                 + " with tls.directory");
       }
+    }
+
+    /**
+     * Allows any key exchange.
+     *
+     * @deprecated state {@code requirePostQuantum} too
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public TlsFiles(
+        String directory,
+        String certificate,
+        String key,
+        String ca,
+        String receiptsCertificate,
+        String receiptsKey) {
+      this(directory, certificate, key, ca, receiptsCertificate, receiptsKey, null);
     }
 
     /** What they prove of the coordinator, or of its receipt signer. */

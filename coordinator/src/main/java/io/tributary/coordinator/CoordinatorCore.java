@@ -125,6 +125,24 @@ public final class CoordinatorCore {
           discardDamaged,
           usableDiskBytes);
     }
+
+    /** The same with another number of jobs side by side. */
+    public Options withMaxRunningJobs(int jobs) {
+      return new Options(
+          jobs, maxQueuedJobs, keepSpools, encryption, discardDamaged, usableDiskBytes);
+    }
+
+    /** The same, keeping the spools of published rounds or not. */
+    public Options withKeepSpools(boolean keep) {
+      return new Options(
+          maxRunningJobs, maxQueuedJobs, keep, encryption, discardDamaged, usableDiskBytes);
+    }
+
+    /** The same with spools enciphered this way. */
+    public Options withEncryption(SpoolEncryption other) {
+      return new Options(
+          maxRunningJobs, maxQueuedJobs, keepSpools, other, discardDamaged, usableDiskBytes);
+    }
   }
 
   /**

@@ -272,6 +272,11 @@ public final class CoordinatorServer implements AutoCloseable {
     return wire.port();
   }
 
+  /** Returns the loopback port of the admin API. */
+  public int adminPort() {
+    return admin.port();
+  }
+
   /** Returns the home. */
   public Path home() {
     return home.path();
