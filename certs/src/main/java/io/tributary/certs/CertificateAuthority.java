@@ -23,6 +23,7 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -64,13 +65,13 @@ public final class CertificateAuthority {
 
   /**
    * The same with the root's key in another place; only {@link #init} and {@link #renewCoordinator}
-   * need it.
+   * need it, and an authority that has no issuer yet.
    */
   public CertificateAuthority(Path directory, Path rootKey, Clock clock, Validity validity) {
     this.directory = directory;
     this.rootKey = rootKey;
     this.validity = validity;
-    this.register = new SiteRegister(directory, clock);
+    this.register = new SiteRegister(directory, rootKey, clock);
     this.clock = clock;
     this.issuer = new CertificateIssuer(new SecureRandom(), clock, validity);
   }
@@ -155,6 +156,9 @@ public final class CertificateAuthority {
             CertificateFiles.RECEIPTS);
     Issued root = readRoot();
     requireWritable(targets, true, "");
+    if (register.awaitsIssuer()) {
+      register.requireIssuer(); // while the root's key is at hand
+    }
     Issued coordinator = issuer.coordinator(root, hosts);
     Issued receipts = issuer.receipts(root);
     return write(
@@ -195,12 +199,17 @@ public final class CertificateAuthority {
    *     the authority is missing, unreadable or out of date, or the directory cannot be written
    */
   public List<Path> issueSite(SiteName site, Path outDirectory, boolean force) {
+    // An inherited authority keeps its usual life: its sites may run clients that cannot renew.
+    Duration life =
+        validity.equals(Validity.DEFAULT) && register.isInherited()
+            ? validity.leaf()
+            : validity.site();
     return issue(
         outDirectory,
         CertificateFiles.SITE_KEY,
         CertificateFiles.SITE,
         force,
-        key -> register.sign(site, key, validity.site()));
+        key -> register.sign(site, key, life));
   }
 
   /**

@@ -111,12 +111,18 @@ final class CertificateIssuer {
 
   /**
    * Makes the intermediate: it lives as long as the root, and what it signs is good as a site only.
+   *
+   * <p>Under a root of path length 0 it takes the root's own name. That makes it self-issued, and
+   * such a certificate does not count towards the path length (RFC 5280, 4.2.1.9).
    */
   Issued issuer(Issued root) {
     return checked(
         () -> {
           KeyPair pair = siteKey();
-          X500Name name = name(Certificates.owner(root.certificate()).replace("root", "issuer"));
+          X500Name name =
+              root.certificate().getBasicConstraints() == 0
+                  ? subject(root)
+                  : name(Certificates.owner(root.certificate()).replace("root", "issuer"));
           X509v3CertificateBuilder builder =
               builder(
                       subject(root),

@@ -36,6 +36,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +52,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The certificates of sites, from invitation to revocation. It needs the intermediate's key, never
+ * The certificates of sites, from invitation to revocation. It needs the intermediate's key, not
  * the root's. Commands and a running coordinator share it through the authority's directory:
  *
  * <pre>
@@ -64,6 +65,11 @@ import java.util.stream.Stream;
  * <p>A site has one key: that of its newest certificate. Every other is refused. Files in {@code
  * revoked} are empty, so that no damage to a content lets a key in again. Writers take turns by a
  * lock on {@code lock}; readers need none.
+ *
+ * <p>An authority that was made without an issuer gets the folders at the first change, and the
+ * issuer when one is first needed: for that alone the root's key is read. Files are only added,
+ * {@code issuer.pem} after all that it needs, so after a crash the next change does the rest. Its
+ * earlier sites are {@link InheritedSites}.
  */
 public final class SiteRegister {
   /** Longest life of an invitation. */
@@ -85,6 +91,8 @@ public final class SiteRegister {
   private final Path invitations;
   private final Path issued;
   private final Path revoked;
+  private final Path rootKey;
+  private final InheritedSites inherited;
   private final Clock clock;
   private Issued issuer; // guarded by WRITER: read once
 
@@ -101,6 +109,12 @@ public final class SiteRegister {
 
   /** Names the register in an authority's directory; nothing is read yet. */
   public SiteRegister(Path directory, Clock clock) {
+    this(directory, directory.resolve(CertificateFiles.ROOT_KEY), clock);
+  }
+
+  SiteRegister(Path directory, Path rootKey, Clock clock) {
+    this.rootKey = rootKey;
+    this.inherited = new InheritedSites(directory);
     this.directory = directory;
     this.clock = clock;
     this.invitations = directory.resolve("invitations");
@@ -114,9 +128,23 @@ public final class SiteRegister {
         || !Files.notExists(revoked);
   }
 
-  /** Whether the intermediate's key is here. */
+  /** Whether the intermediate's key is here, or can be made. */
   public boolean canIssue() {
-    return Files.exists(directory.resolve(CertificateFiles.ISSUER_KEY));
+    return Files.exists(awaitsIssuer() ? rootKey : directory.resolve(CertificateFiles.ISSUER_KEY));
+  }
+
+  /**
+   * Whether the authority was made without an issuer; then it may have sites that are not listed.
+   */
+  public boolean isInherited() {
+    return inherited.root().isPresent();
+  }
+
+  /** Whether it was made without an issuer and has none yet. One that was lost is not replaced. */
+  public boolean awaitsIssuer() {
+    return Files.notExists(directory.resolve(CertificateFiles.ISSUER))
+        && isInherited()
+        && (Files.notExists(issued) || sites(issued, ".pem").isEmpty());
   }
 
   /** Begins the register of a new authority. Keys that an earlier one revoked stay revoked. */
@@ -125,9 +153,7 @@ public final class SiteRegister {
         writing(
             () -> {
               issuer = intermediate;
-              for (Path each : List.of(invitations, issued, revoked)) {
-                DurableFiles.createOwnerOnlyDirectories(each);
-              }
+              createFolders();
               for (SiteName site : sites(invitations, ".open")) {
                 Files.delete(invitationFile(site));
               }
@@ -335,7 +361,7 @@ public final class SiteRegister {
 
   /** A name is a site's or a person's for good: a new key revokes the one before. */
   private void requireKind(SiteName name, boolean person) {
-    if (readable(name).stream()
+    if (withInherited(name, readable(name)).stream()
             .anyMatch(known -> PeerIdentity.Person.of(known).isPresent() != person)
         || (person && invitation(name).isPresent())) {
       throw refused(
@@ -349,7 +375,7 @@ public final class SiteRegister {
     PublicKey key = certificate.getPublicKey();
     List<X509Certificate> kept = new ArrayList<>(certificates(site));
     List<PublicKey> others =
-        kept.stream()
+        withInherited(site, kept).stream()
             .map(X509Certificate::getPublicKey)
             .filter(other -> !other.equals(key))
             .toList();
@@ -407,23 +433,48 @@ public final class SiteRegister {
     return certificates(site).stream().reduce((earlier, later) -> later);
   }
 
+  /** A site's recorded certificates; while it has none, those that the root signed. */
+  private List<X509Certificate> withInherited(SiteName site, List<X509Certificate> recorded) {
+    return Files.notExists(issuedFile(site)) ? inherited.certificates(site) : recorded;
+  }
+
+  /** Whether the root signed this site's certificate, and {@link #enlist} has yet to keep it. */
+  public boolean isUnlisted(PeerIdentity.Site site) {
+    return Files.notExists(issuedFile(site.name())) && inherited.isNew(site);
+  }
+
+  /** Keeps such a certificate, so that the site is listed and can be revoked without force. */
+  public void enlist(PeerIdentity.Site site) {
+    var unused = writing(() -> inherited.add(site));
+  }
+
   /** A site's key, unless it is revoked. */
   public Optional<PublicKey> keyOf(SiteName site) {
-    return newest(site).map(X509Certificate::getPublicKey).filter(key -> !isRevoked(key));
+    return withInherited(site, certificates(site)).stream()
+        .reduce((earlier, later) -> later)
+        .map(X509Certificate::getPublicKey)
+        .filter(key -> !exists() || !isRevoked(key));
   }
 
   /** Every site that has a certificate, then every open invitation. */
   public List<Entry> list() {
     List<Entry> entries = new ArrayList<>();
-    for (SiteName site : sites(issued, ".pem")) {
-      Optional<X509Certificate> newest = readable(site).stream().reduce((earlier, later) -> later);
+    boolean begun = exists() || !isInherited();
+    Set<SiteName> known = new TreeSet<>(Comparator.comparing(site -> issuedFile(site).toString()));
+    known.addAll(inherited.sites());
+    if (begun) {
+      known.addAll(sites(issued, ".pem"));
+    }
+    for (SiteName site : known) {
+      Optional<X509Certificate> newest =
+          withInherited(site, readable(site)).stream().reduce((earlier, later) -> later);
       entries.add(
           newest
               .map(
                   own ->
                       new Entry(
                           site,
-                          isRevoked(own.getPublicKey())
+                          begun && isRevoked(new PeerIdentity.Site(site, own))
                               ? "revoked"
                               : clock.instant().isAfter(Certificates.end(own))
                                   ? "expired"
@@ -432,7 +483,7 @@ public final class SiteRegister {
                           Certificates.end(own)))
               .orElse(new Entry(site, "damaged", null, null)));
     }
-    for (SiteName site : sites(invitations, ".open")) {
+    for (SiteName site : begun ? sites(invitations, ".open") : List.<SiteName>of()) {
       invitation(site)
           .ifPresent(open -> entries.add(new Entry(site, "invited", null, open.expiry())));
     }
@@ -452,6 +503,7 @@ public final class SiteRegister {
         writing(
             () -> {
               if (!unknownToo
+                  && inherited.certificates(site).isEmpty()
                   && Files.notExists(issuedFile(site))
                   && Files.notExists(invitationFile(site))) {
                 List<String> known = sites(issued, ".pem").stream().map(SiteName::value).toList();
@@ -465,7 +517,7 @@ public final class SiteRegister {
                                 .orElse("")));
               }
               mark(markOf(site));
-              for (X509Certificate each : certificates(site)) {
+              for (X509Certificate each : withInherited(site, certificates(site))) {
                 mark(markOf(each.getPublicKey()));
               }
               return withdraw(site);
@@ -590,7 +642,55 @@ public final class SiteRegister {
     var unused = writing(this::issuer);
   }
 
+  /** {@code revoked} comes last: with it the register {@link #exists}. */
+  private void createFolders() throws IOException {
+    for (Path each : List.of(invitations, issued, revoked)) {
+      DurableFiles.createOwnerOnlyDirectories(each);
+    }
+  }
+
+  /** A key that a crash left without its certificate has signed nothing, and is replaced. */
+  private void addIssuer() {
+    if (Files.notExists(rootKey)) {
+      throw failed(
+          ("%s has no issuer of sites yet, and %s is missing: the root's key is needed once,"
+                  + " by `tributary certs issue --dir %1$s --coordinator --root-key FILE`")
+              .formatted(directory, rootKey));
+    }
+    Issued made =
+        maker().issuer(Issued.read(directory.resolve(CertificateFiles.ROOT), rootKey, clock));
+    try {
+      DurableFiles.writeOwnerOnly(
+          directory.resolve(CertificateFiles.ISSUER_KEY),
+          PemFiles.pem("PRIVATE KEY", made.key().getEncoded()));
+      DurableFiles.write(
+          directory.resolve(CertificateFiles.ISSUER), PemFiles.pem(List.of(made.certificate())));
+      issuer = made;
+      var unused = publish();
+    } catch (IOException e) {
+      throw unwritable(e);
+    }
+  }
+
+  /** Folders that root made would shut the owner's coordinator out, and so every site. */
+  private void requireOwner() {
+    try {
+      String owner = Files.getOwner(directory.resolve(CertificateFiles.ROOT)).getName();
+      if ("root".equals(System.getProperty("user.name")) && !owner.equals("root")) {
+        throw failed(
+            ("%s belongs to user %s, who could not read what root writes there:"
+                    + " put `runuser -u %2$s --` before this command")
+                .formatted(directory, owner));
+      }
+    } catch (IOException e) {
+      throw unwritable(e);
+    }
+  }
+
   private Issued issuer() {
+    if (issuer == null && awaitsIssuer()) {
+      addIssuer();
+    }
     if (issuer == null) {
       issuer =
           Issued.read(
@@ -601,7 +701,7 @@ public final class SiteRegister {
     return issuer;
   }
 
-  private static List<SiteName> sites(Path folder, String ending) {
+  static List<SiteName> sites(Path folder, String ending) {
     return names(folder).stream()
         .filter(name -> name.endsWith(ending))
         .flatMap(
@@ -627,7 +727,9 @@ public final class SiteRegister {
   }
 
   private <T> T writing(Change<T> change) {
-    if (!exists()) {
+    if (awaitsIssuer()) {
+      requireOwner();
+    } else if (!exists()) {
       throw failed(
           "%s has no %s: name the directory that `tributary certs init` made, by --dir"
               .formatted(directory, CertificateFiles.ISSUER));
@@ -644,13 +746,20 @@ public final class SiteRegister {
           }
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOCK_POLL_MILLIS));
         }
+        if (!exists()) {
+          createFolders();
+        }
         return change.make();
       } catch (IOException e) {
-        throw failed(
-            "%s cannot be written (%s): check its permissions and its disk"
-                .formatted(directory, OneLine.of(e)),
-            e);
+        throw unwritable(e);
       }
     }
+  }
+
+  private UserErrorException unwritable(IOException e) {
+    return failed(
+        "%s cannot be written (%s): check its permissions and its disk"
+            .formatted(directory, OneLine.of(e)),
+        e);
   }
 }

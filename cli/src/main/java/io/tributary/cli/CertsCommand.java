@@ -237,7 +237,9 @@ final class CertsCommand extends Noun {
 
     @Option(
         names = "--days",
-        description = "Days for which it is valid. Default: 30 for a site, 397 for others.")
+        description =
+            "Days for which it is valid. Default: 30 for a site, 397 for others and in an"
+                + " authority that was made without an issuer.")
     private Integer days;
 
     @Option(
@@ -556,6 +558,12 @@ final class CertsCommand extends Noun {
           .printf(
               "The key of %s is revoked. A coordinator that uses %s cuts it off within 2 seconds.%n",
               site, directory.toAbsolutePath());
+      if (register.isInherited()) {
+        err()
+            .println(
+                "A coordinator of release b11c14c ignores revocations: upgrade it first. The"
+                    + " revocation list lacks certificates that that release issued.");
+      }
       out()
           .println(
               register.canIssue()
@@ -580,6 +588,7 @@ final class CertsCommand extends Noun {
 
     static List<Row> rows(Path directory) {
       Instant now = Instant.now();
+      SiteRegister register = new SiteRegister(directory, Clock.systemUTC());
       List<Row> rows = new ArrayList<>();
       for (String file :
           List.of(
@@ -587,16 +596,23 @@ final class CertsCommand extends Noun {
               CertificateFiles.ISSUER,
               CertificateFiles.COORDINATOR,
               CertificateFiles.RECEIPTS)) {
+        boolean issuer = file.equals(CertificateFiles.ISSUER);
+        if (issuer && register.awaitsIssuer()) {
+          continue;
+        }
         X509Certificate own = PemFiles.certificates(directory.resolve(file)).get(0);
         rows.add(
             new Row(
-                Certificates.owner(own),
+                // The issuer of an inherited authority bears the name of the root.
+                issuer
+                    ? Certificates.owner(own).replace("Tributary root", "Tributary issuer")
+                    : Certificates.owner(own),
                 now.isAfter(Certificates.end(own)) ? "expired" : "valid",
                 Certificates.end(own).toString(),
                 Certificates.fingerprint(own),
                 Certificates.warning(own, now).orElse(null)));
       }
-      for (SiteRegister.Entry site : new SiteRegister(directory, Clock.systemUTC()).list()) {
+      for (SiteRegister.Entry site : register.list()) {
         Optional<X509Certificate> own = Optional.ofNullable(site.certificate());
         rows.add(
             new Row(

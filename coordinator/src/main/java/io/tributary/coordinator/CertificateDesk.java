@@ -53,7 +53,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
   private static final ThreadFactory THREADS = Daemons.named("coordinator-certificates");
 
   private final SiteRegister register;
-  private final boolean registered;
+  private volatile boolean registered;
   private final List<X509Certificate> own;
   private final Clock clock;
   private final Audit audit;
@@ -91,10 +91,10 @@ final class CertificateDesk implements Registrar, AutoCloseable {
     var unused =
         watching.scheduleWithFixedDelay(
             () -> guarded(this::keepUp), 0, UPKEEP_HOURS, TimeUnit.HOURS);
-    if (registered) {
+    if (registered || register.isInherited()) {
       Runnable look =
           () -> {
-            Set<String> now = register.revocations();
+            Set<String> now = registered() ? register.revocations() : Set.of();
             if (!now.equals(revocations)) {
               wire.checkAgain().forEach(cut);
               revocations = now;
@@ -106,9 +106,17 @@ final class CertificateDesk implements Registrar, AutoCloseable {
     }
   }
 
+  /** A register may be begun while the coordinator runs. One that vanishes still counts. */
+  private boolean registered() {
+    if (!registered && register.exists()) {
+      registered = true;
+    }
+    return registered;
+  }
+
   private void keepUp() {
     own.forEach(this::warn);
-    if (registered) {
+    if (registered()) {
       register.list().stream()
           .filter(entry -> entry.state().equals("valid"))
           .forEach(entry -> warn(entry.certificate()));
@@ -125,7 +133,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
   @Override
   public boolean invites() {
     try {
-      return registered && register.invites();
+      return registered() && register.invites();
     } catch (UserErrorException e) {
       var unused = trouble(e);
       return false;
@@ -135,8 +143,11 @@ final class CertificateDesk implements Registrar, AutoCloseable {
   @Override
   public void check(PeerIdentity.Site site) {
     try {
-      if (registered && register.isRevoked(site)) {
+      if (registered() && register.isRevoked(site)) {
         throw revoked();
+      }
+      if (register.isUnlisted(site)) {
+        signing.execute(() -> guarded(() -> register.enlist(site)));
       }
       if (register.isUnconfirmed(site)) {
         signing.execute(() -> guarded(() -> register.confirm(site)));
@@ -144,7 +155,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
     } catch (UserErrorException e) {
       throw trouble(e);
     } catch (RejectedExecutionException e) {
-      LOG.debug("site={} its invitation is closed at its next connection", site.name());
+      LOG.debug("site={} the register hears of it at its next connection", site.name());
     }
   }
 
@@ -274,7 +285,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
 
   /** Whether a person's key does not count any more. */
   boolean isRevoked(PeerIdentity.Person person) {
-    return registered
+    return registered()
         && register.isRevoked(new PeerIdentity.Site(person.name(), person.certificate()));
   }
 }
