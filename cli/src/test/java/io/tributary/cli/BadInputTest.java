@@ -361,7 +361,9 @@ class BadInputTest {
   private static void namesJobs(CommandLine command) {
     assertThat(command.getCommandSpec().positionalParameters())
         .as(command.getCommandSpec().qualifiedName())
-        .allMatch(named -> List.of("NAME", "JOB", "LINE|FILE").contains(named.paramLabel()));
+        .allMatch(
+            named ->
+                named.hidden() || List.of("NAME", "JOB", "LINE|FILE").contains(named.paramLabel()));
     assertThat(command.getCommandSpec().options())
         .noneMatch(option -> option.longestName().equals("--run") && !option.hidden());
     command.getSubcommands().values().forEach(BadInputTest::namesJobs);

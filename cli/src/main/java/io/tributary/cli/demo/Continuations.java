@@ -12,6 +12,7 @@ import io.tributary.training.decode.TextGenerator;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ record Continuations(String before, String after) {
     ModelDescription description = directory.description();
     TextModelConfig config = description.textConfig();
     try (TextTokenizer tokenizer =
-        TextTokenizer.open(config, models.resolve(ModelDirectory.TOKENIZER_FILE))) {
+        BaseTokenizers.open(config, models.resolve(ModelDirectory.TOKENIZER_FILE))) {
       TokenText text =
           tokenizer instanceof ByteTokenizer
               ? new ByteText(config.vocabularySize())

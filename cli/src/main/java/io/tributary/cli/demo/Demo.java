@@ -29,6 +29,7 @@ import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -165,7 +166,7 @@ abstract class Demo<R> {
   }
 
   static JobSpec readJob(Path file) {
-    return JobSpec.read(file);
+    return JobFiles.read(file);
   }
 
   /** Prints the link. A person gets time to follow it: a demo may be over in seconds. */

@@ -69,7 +69,7 @@ public final class DefaultCohort {
   private static int enrolled(CoordinatorConfig coordinator) {
     SiteRegister register = new SiteRegister(coordinator.tls().authority(), Clock.systemUTC());
     long sites =
-        !register.exists()
+        !register.exists() || register.isInherited()
             ? 0
             : register.list().stream()
                 .filter(entry -> Set.of("valid", "invited").contains(entry.state()))

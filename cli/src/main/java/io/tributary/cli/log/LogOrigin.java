@@ -1,5 +1,6 @@
 package io.tributary.cli.log;
 
+import io.tributary.common.config.OldSpelling;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.receipts.CertifiedVerifier;
@@ -74,7 +75,7 @@ public final class LogOrigin {
     }
     if (!noted) {
       noted = true;
-      command.commandLine().getErr().println("note: --run NAME is now written NAME");
+      command.commandLine().getErr().println(OldSpelling.note("--run NAME", "NAME"));
     }
     return nameByFlag;
   }

@@ -160,7 +160,7 @@ public record Recipe(
               name,
               name,
               each.getValue(),
-              List.of("curl", "-fsSLO", "--url", from + name),
+              List.of("curl", "-fsSLO", "--connect-timeout", "10", "--url", from + name),
               instead);
       found.put(name, given == null ? FetchedFiles.ofUser().get(wanted) : wanted.in(given));
     }

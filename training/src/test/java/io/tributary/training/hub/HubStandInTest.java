@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 class HubStandInTest {
   private static final Path SCRIPT =
       Path.of(System.getProperty("tributary.hub.standIn", "../../shared/hub_stand_in.py"));
-  private static final String PYTHON = System.getProperty("tributary.hub.python", "python3");
+  private static final String PYTHON =
+      System.getenv().getOrDefault("TRIBUTARY_TEST_TRANSFORMERS", "python3");
   private static final String WEIGHTS = "weights ".repeat(50_000);
 
   @TempDir Path directory;
