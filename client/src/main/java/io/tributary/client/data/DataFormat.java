@@ -35,7 +35,12 @@ public enum DataFormat {
     if (Files.isDirectory(path)) {
       return FOLDERS;
     }
-    return switch (ending(path)) {
+    return ofFile(path);
+  }
+
+  /** The format that a file's ending stands for, pictures aside. */
+  static DataFormat ofFile(Path file) {
+    return switch (ending(file)) {
       case "csv", "tsv" -> CSV;
       case "sql" -> SQL;
       case "jsonl", "ndjson" -> JSON_LINES;

@@ -33,6 +33,11 @@ public final class DataReader {
    *     more than {@code limits} allow
    */
   public static DataReading read(DataSource stated, DataLimits limits) {
+    return read(stated, limits, null);
+  }
+
+  /** The same, and tells {@code sites} the site of each row unless it is null. */
+  static DataReading read(DataSource stated, DataLimits limits, SiteColumn sites) {
     DataSource source = stated.completed();
     if (source.holdsTable()) {
       throw new UserErrorException(
@@ -43,7 +48,7 @@ public final class DataReader {
     List<Path> files = DataFiles.at(source.location(), limits);
     DataProblems problems = new DataProblems(limits.maxProblems());
     TextCollector collector = new TextCollector(source, limits, problems);
-    TextFiles texts = new TextFiles(collector);
+    TextFiles texts = new TextFiles(collector, sites);
     if (!source.format().hasColumns() && source.encoding() == TextEncoding.UTF_8) {
       expectPlain(files, collector);
     }

@@ -268,7 +268,7 @@ public final class Rows {
   }
 
   /** As stated; of a table, else the usual one that its first line has most of. */
-  private char delimiter(Path file) throws IOException {
+  char delimiter(Path file) throws IOException {
     char best = source.delimiterOf(file);
     if (source.delimiter() == null && source.text() == null) {
       try (BoundedLines lines = new BoundedLines(open(file), limits.maxRowChars())) {

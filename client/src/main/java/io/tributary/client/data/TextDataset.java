@@ -88,6 +88,23 @@ public final class TextDataset {
     return texts;
   }
 
+  /** The label of a text, counted from 0; null if it has none. */
+  public String label(int text) {
+    return texts.get(text).label();
+  }
+
+  /**
+   * Number of rows or files without a text. They are records too, and count on from the last text.
+   */
+  int emptyTexts() {
+    return emptyTexts;
+  }
+
+  /** The person of each record; null without {@code data.person}. */
+  long[] persons() {
+    return persons;
+  }
+
   /** Length of {@link #bytes()}. */
   public int byteCount() {
     return bytes.length;

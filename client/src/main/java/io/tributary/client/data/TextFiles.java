@@ -17,8 +17,10 @@ final class TextFiles {
   private final TextCollector into;
   private final DataSource source;
   private final Rows rows;
+  private final SiteColumn sites; // null at a real site
 
-  TextFiles(TextCollector into) {
+  TextFiles(TextCollector into, SiteColumn sites) {
+    this.sites = sites;
     this.into = into;
     this.source = into.source();
     this.rows =
@@ -46,8 +48,30 @@ final class TextFiles {
           rows.jsonLines(
               file,
               (in, line, values) ->
-                  into.addRow(in, line, text(values), label(values), person(values)));
+                  addRow(in, line, text(values), label(values), person(values), site(values)));
     }
+  }
+
+  private void addRow(Path file, long line, String text, String label, String person, String site) {
+    into.addRow(file, line, text, label, person);
+    if (sites == null) {
+      return;
+    }
+    if (site == null || site.isBlank()) {
+      into.problems()
+          .unreadable(
+              file,
+              line,
+              "the row has no site in %s, which %s names: fill it in, or remove the row"
+                  .formatted(sites.name(), SiteColumn.OPTION));
+    } else {
+      sites.add(site, text.isBlank());
+    }
+  }
+
+  private String site(Map<String, Rows.Value> values) {
+    Rows.Value value = sites == null ? null : values.get(sites.name());
+    return value == null || value.kind() == JsonToken.VALUE_NULL ? null : value.text();
   }
 
   private void whole(Path file, String label) throws IOException {
@@ -73,13 +97,15 @@ final class TextFiles {
     }
     int label = source.label() == null ? -1 : Rows.column(names, source.label(), "data.label");
     int person = source.person() == null ? -1 : Rows.column(names, source.person(), "data.person");
+    int site = sites == null ? -1 : Rows.column(names, sites.name(), SiteColumn.OPTION);
     return (file, line, cells) ->
-        into.addRow(
+        addRow(
             file,
             line,
             joined(text.stream().map(at -> cells[at])),
             label < 0 ? null : cells[label],
-            person < 0 ? null : cells[person]);
+            person < 0 ? null : cells[person],
+            site < 0 ? null : cells[site]);
   }
 
   private static String joined(Stream<String> parts) {

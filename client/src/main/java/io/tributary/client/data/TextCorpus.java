@@ -1,0 +1,297 @@
+package io.tributary.client.data;
+
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The texts of several sites on one disk, for a simulation or the draft of a job. Each file or
+ * folder at the top of a directory is one part, and is read by the code that reads it at a real
+ * site.
+ *
+ * <pre>
+ *   SITE.csv   SITE.jsonl   SITE.txt   SITE/a.txt   SITE/a.csv   SITE/LABEL/a.txt
+ * </pre>
+ *
+ * <p>A single file is one part, and so is a directory of {@code LABEL/a.txt}.
+ */
+public final class TextCorpus {
+  private final DataSource stated;
+  private final Path root;
+  private final List<Path> files;
+
+  /** The texts at a source's path. Its other keys hold for each part that can use them. */
+  public TextCorpus(DataSource stated) {
+    this.stated = stated;
+    this.root = stated.location();
+    this.files = DataFiles.at(root);
+  }
+
+  /** Whether any file is CSV or JSON Lines. */
+  public boolean hasColumns() {
+    return files.stream().map(this::format).anyMatch(TextColumns::hasRows);
+  }
+
+  /**
+   * Whether it is plainly no table: folders of plain texts, or columns as {@link
+   * TextColumns#detect} takes them.
+   */
+  public boolean isPlainlyTexts() {
+    for (Path file : files) {
+      if (TextColumns.hasRows(format(file))) {
+        TextColumns columns = TextColumns.of(file, format(file), stated);
+        return columns.areTexts(stated.label() != null ? stated.label() : columns.label());
+      }
+    }
+    return stated.label() == null && DataFormat.at(root) == DataFormat.FOLDERS;
+  }
+
+  /**
+   * Whether the folders at the top are labels and not sites.
+   *
+   * @param classes of the job; empty if they are not known yet
+   */
+  public boolean isByLabel(List<String> classes) {
+    if (!Files.isDirectory(root) || hasColumns()) {
+      return false;
+    }
+    return files.stream().allMatch(file -> root.relativize(file).getNameCount() < 3)
+        || (foldersAreClasses(0, classes) && !foldersAreClasses(1, classes));
+  }
+
+  private boolean foldersAreClasses(int level, List<String> classes) {
+    return files.stream()
+        .map(root::relativize)
+        .allMatch(
+            file ->
+                file.getNameCount() > level + 1
+                    && classes.contains(stated.labelFor(file.getName(level).toString())));
+  }
+
+  /** The files and folders at the top of the directory, or the one file. */
+  public List<Path> parts() {
+    if (!Files.isDirectory(root)) {
+      return List.of(root);
+    }
+    try (Stream<Path> entries = Files.list(root)) {
+      List<Path> parts =
+          entries
+              .filter(entry -> !name(entry).startsWith("."))
+              .sorted(Comparator.comparing(TextCorpus::name))
+              .toList();
+      if (parts.isEmpty()) {
+        throw usage(root + " is empty: put a file or a folder of texts there for each site");
+      }
+      return parts;
+    } catch (IOException e) {
+      throw DataFiles.unreadable(root, e);
+    }
+  }
+
+  /**
+   * Reads texts that need no labels.
+   *
+   * @param siteColumn whose values take the place of the parts; or null
+   * @return the texts of each part, by its name without an ending
+   */
+  public SortedMap<String, TextDataset> read(String siteColumn) {
+    return readParts(parts(), siteColumn, null, List.of());
+  }
+
+  /**
+   * The same for a classifier: every text has a label.
+   *
+   * @param label their column, unless the source names one; null for the usual one
+   * @param classes all labels that may occur; empty for any
+   */
+  public SortedMap<String, TextDataset> readLabelled(
+      String siteColumn, String label, List<String> classes) {
+    return readParts(
+        isByLabel(classes) ? List.of(root) : parts(),
+        siteColumn,
+        label == null ? TextColumns.LABEL : label,
+        classes);
+  }
+
+  private SortedMap<String, TextDataset> readParts(
+      List<Path> parts, String siteColumn, String label, List<String> classes) {
+    boolean columns = hasColumns();
+    if (!columns && (stated.text() != null || stated.label() != null)) {
+      throw usage(
+          "a column is named, but "
+              + root
+              + " has no file that ends in .csv, .tsv or .jsonl: leave out --text and --label, or state data.format in the file of --config");
+    }
+    DataLimits limits = DataLimits.standard();
+    Map<String, List<TextDataset>> read = new HashMap<>();
+    long bytes = 0;
+    for (Path part : parts) {
+      DataSource source = source(part, label);
+      if (columns && source.format() == DataFormat.TEXT && !DataFormat.ending(part).equals("txt")) {
+        throw usage(
+            part
+                + " lies beside the sites' files and would be a site too: move it away, or let its name end in .txt");
+      }
+      if (!source.format().hasColumns() && (siteColumn != null || stated.person() != null)) {
+        throw usage(
+            "%s is for CSV and JSON Lines, but %s is plain text: leave it out"
+                .formatted(siteColumn != null ? SiteColumn.OPTION : "data.person", part));
+      }
+      SiteColumn sites = siteColumn == null ? null : new SiteColumn(siteColumn);
+      TextDataset texts = DataReader.read(source, limits, sites).sound();
+      bytes += texts.byteCount() + (long) DataLimits.BYTES_A_TEXT * texts.textCount();
+      requireRoom(bytes, limits);
+      if (label != null) {
+        requireLabels(part, texts, classes);
+      }
+      if (sites != null) {
+        sites
+            .split(texts)
+            .forEach(
+                (site, own) -> read.computeIfAbsent(site, absent -> new ArrayList<>()).add(own));
+      } else if (read.put(siteName(part), List.of(texts)) != null) {
+        throw usage(
+            "%s has two files or folders for the site %s: rename one, or move it away"
+                .formatted(root, siteName(part)));
+      }
+    }
+    SortedMap<String, TextDataset> joined = new TreeMap<>();
+    read.forEach((site, own) -> joined.put(site, TextDatasets.concat(own)));
+    return joined;
+  }
+
+  /** What a real site with this part would have as {@code data} in its file. */
+  private DataSource source(Path part, String neededLabel) {
+    if (Files.isSymbolicLink(part) && Files.isDirectory(part)) {
+      throw usage(
+          part
+              + " is a link to a directory, which is not followed: use the directory itself, or links to its files");
+    }
+    List<Path> own = DataFiles.at(part);
+    List<DataFormat> formats = own.stream().map(this::format).distinct().sorted().toList();
+    if (formats.size() > 1 || formats.contains(DataFormat.SQL)) {
+      throw usage(
+          "%s is in the formats %s, but a site's texts are in one of text, csv and json-lines: move the other files away"
+              .formatted(part, formats));
+    }
+    Map<String, Object> keys = new HashMap<>();
+    keys.put("path", part.toString());
+    keys.put("encoding", stated.encoding());
+    if (formats.isEmpty() || formats.get(0) == DataFormat.TEXT) {
+      boolean folders = Files.isDirectory(part) && stated.format() != DataFormat.TEXT;
+      keys.put("format", folders ? DataFormat.FOLDERS : DataFormat.TEXT);
+      keys.put("labels", folders ? stated.labels() : null);
+    } else {
+      TextColumns found = TextColumns.of(own.get(0), formats.get(0), stated);
+      List<String> text = stated.text() != null ? stated.text() : List.of(TextColumns.TEXT);
+      String label = labelColumn(found, neededLabel);
+      text.forEach(column -> requireColumn(own.get(0), found, column, "--text"));
+      if (label != null) {
+        requireColumn(own.get(0), found, label, "--label");
+        if (text.contains(label)) {
+          throw usage(
+              "the column " + label + " is both text and label: name another by --text or --label");
+        }
+        keys.put("label", label);
+        keys.put("labels", stated.labels());
+      }
+      keys.put("format", formats.get(0));
+      keys.put("text", text);
+      keys.put("person", stated.person());
+      keys.put("delimiter", found.delimiter());
+      keys.put("header", formats.get(0) == DataFormat.CSV ? stated.header() : null);
+    }
+    try {
+      return Kinds.create(DataSource.class, keys);
+    } catch (IllegalArgumentException e) {
+      throw usage(part + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * A label is part of a private job's record, so it is read wherever {@code client join} would.
+   */
+  private String labelColumn(TextColumns found, String needed) {
+    if (stated.label() != null) {
+      return stated.label();
+    }
+    boolean detected =
+        stated.text() == null && found.label() != null && found.areTexts(found.label());
+    return detected && (needed == null || needed.equals(TextColumns.LABEL))
+        ? found.label()
+        : needed;
+  }
+
+  /** By its ending; a stated format holds for other endings, and plain text for all. */
+  private DataFormat format(Path file) {
+    DataFormat ending = DataFormat.ofFile(file);
+    if (stated.format() == null) {
+      return ending;
+    }
+    if (!stated.format().hasColumns()) {
+      return DataFormat.TEXT;
+    }
+    return ending == DataFormat.TEXT ? stated.format() : ending;
+  }
+
+  private static void requireColumn(Path file, TextColumns found, String column, String option) {
+    if (!found.names().isEmpty() && !found.names().contains(column.strip())) {
+      throw usage(
+          "%s has no column %s: name one of its columns (%s) by %s"
+              .formatted(file, column, Rows.shown(found.names()), option));
+    }
+  }
+
+  private static void requireLabels(Path part, TextDataset texts, List<String> classes) {
+    long without = texts.texts().stream().filter(text -> text.label() == null).count();
+    if (without > 0) {
+      throw usage(
+          "%d of the %d texts in %s have no label: put each into a folder that is named like its class, or give CSV or JSON Lines with a column of labels"
+              .formatted(without, texts.textCount(), part));
+    }
+    List<String> others =
+        texts.texts().stream()
+            .map(TextDataset.Text::label)
+            .distinct()
+            .filter(label -> !classes.contains(label))
+            .toList();
+    if (!classes.isEmpty() && !others.isEmpty()) {
+      throw usage(
+          "%s has the labels %s but the job's data.classes are %s: add them there, or map them by data.labels in the file of --config"
+              .formatted(part, Rows.shown(others), Rows.shown(classes)));
+    }
+  }
+
+  private void requireRoom(long bytes, DataLimits limits) {
+    long room = Math.min(limits.room(), limits.maxBytes());
+    if (bytes > room) {
+      throw UserErrorException.failed(
+          "the texts of %s take at least %d bytes but there is room for %d: name less text%s"
+              .formatted(
+                  root,
+                  bytes,
+                  room,
+                  room < limits.maxBytes() ? ", or raise -Xmx by TRIBUTARY_JAVA_OPTS" : ""));
+    }
+  }
+
+  private static String siteName(Path part) {
+    return Files.isDirectory(part) ? name(part) : name(part).replaceFirst("\\.[^.]*$", "");
+  }
+
+  private static String name(Path path) {
+    return String.valueOf(path.toAbsolutePath().normalize().getFileName());
+  }
+}

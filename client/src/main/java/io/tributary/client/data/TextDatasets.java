@@ -1,0 +1,116 @@
+package io.tributary.client.data;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+
+/**
+ * Splits, joins and serializes {@link TextDataset}s. Each result equals what a site reads from a
+ * file with just those rows.
+ */
+public final class TextDatasets {
+  private TextDatasets() {}
+
+  /** The records with these indices, which ascend. */
+  public static TextDataset select(TextDataset from, int[] records) {
+    Builder selected = new Builder();
+    for (int record : records) {
+      selected.add(from, record);
+    }
+    return selected.build();
+  }
+
+  /** All records of these, in order. */
+  public static TextDataset concat(Collection<TextDataset> parts) {
+    if (parts.size() == 1) {
+      return parts.iterator().next();
+    }
+    Builder all = new Builder();
+    for (TextDataset part : parts) {
+      for (int record = 0; record < part.textCount() + part.emptyTexts(); record++) {
+        all.add(part, record);
+      }
+    }
+    return all.build();
+  }
+
+  /** All that training depends on, for a digest or for another process of one simulation. */
+  public static byte[] serialize(TextDataset dataset) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(dataset.byteCount());
+    DataOutputStream out = new DataOutputStream(bytes);
+    out.writeInt(dataset.byteCount());
+    out.write(dataset.bytes());
+    out.writeInt(dataset.textCount());
+    for (TextDataset.Text text : dataset.texts()) {
+      out.writeUTF(Objects.requireNonNullElse(text.label(), "")); // no label is empty
+      out.writeInt(text.start());
+      out.writeInt(text.end());
+    }
+    out.writeInt(dataset.emptyTexts());
+    out.writeBoolean(dataset.persons() != null);
+    if (dataset.persons() != null) {
+      for (long person : dataset.persons()) {
+        out.writeLong(person);
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  /** Reads what {@link #serialize} of the same build wrote. Not for input from elsewhere. */
+  public static TextDataset deserialize(byte[] serialized) throws IOException {
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(serialized));
+    byte[] bytes = in.readNBytes(in.readInt());
+    List<TextDataset.Text> texts = new ArrayList<>();
+    for (int left = in.readInt(); left > 0; left--) {
+      String label = in.readUTF();
+      texts.add(
+          new TextDataset.Text(
+              label.isEmpty() ? null : label.intern(), in.readInt(), in.readInt()));
+    }
+    int emptyTexts = in.readInt();
+    long[] persons = in.readBoolean() ? new long[texts.size() + emptyTexts] : null;
+    for (int i = 0; persons != null && i < persons.length; i++) {
+      persons[i] = in.readLong();
+    }
+    return new TextDataset(null, bytes, texts, emptyTexts, persons);
+  }
+
+  private static final class Builder {
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    private final List<TextDataset.Text> texts = new ArrayList<>();
+    private final LongStream.Builder persons = LongStream.builder();
+    private final LongStream.Builder personsOfEmpty = LongStream.builder();
+    private int emptyTexts;
+
+    void add(TextDataset from, int record) {
+      boolean empty = record >= from.textCount();
+      if (from.persons() != null) {
+        (empty ? personsOfEmpty : persons).add(from.persons()[record]);
+      }
+      if (empty) {
+        emptyTexts++;
+        return;
+      }
+      if (!texts.isEmpty()) {
+        bytes.write('\n');
+      }
+      TextDataset.Text text = from.texts().get(record);
+      int start = bytes.size();
+      bytes.write(from.bytes(), text.start(), text.end() - text.start());
+      texts.add(new TextDataset.Text(text.label(), start, bytes.size()));
+    }
+
+    TextDataset build() {
+      long[] all = LongStream.concat(persons.build(), personsOfEmpty.build()).toArray();
+      return new TextDataset(
+          null, bytes.toByteArray(), texts, emptyTexts, all.length == 0 ? null : all);
+    }
+  }
+}
