@@ -13,6 +13,7 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.TableReport;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.TextColumns;
 import io.tributary.client.data.TextEncoding;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -106,13 +107,15 @@ final class JoinCommand extends Verb {
   @Option(
       names = "--text",
       paramLabel = "COLUMN",
-      description = "For texts in a CSV or JSON Lines file: their column.")
+      description =
+          "For texts in a CSV or JSON Lines file: their column. Default: text, if the file"
+              + " has at most a label and an id beside it.")
   private List<String> text;
 
   @Option(
       names = "--label",
       paramLabel = "COLUMN",
-      description = "With --text: the column of their labels.")
+      description = "The column of the texts' labels.")
   private String label;
 
   @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
@@ -299,25 +302,39 @@ final class JoinCommand extends Verb {
                     route.host(), route.port(), proxy == null ? route.proxy() : proxy),
                 Kinds.with(SiteConfig.Tls.in(directory), "require-post-quantum", postQuantum),
                 directory.resolve("home").toString(),
-                new DataSource(
-                    absolute(data),
-                    null,
-                    text,
-                    label,
-                    null,
-                    null,
-                    null,
-                    encoding,
-                    null,
-                    decimalComma,
-                    null,
-                    null,
-                    null),
+                withTextColumns(
+                    new DataSource(
+                        absolute(data),
+                        null,
+                        text,
+                        label,
+                        null,
+                        null,
+                        null,
+                        encoding,
+                        null,
+                        decimalComma,
+                        null,
+                        null,
+                        null)),
                 null,
                 null,
                 null,
                 null,
                 null));
+  }
+
+  private DataSource withTextColumns(DataSource stated) {
+    Optional<DataSource> texts = TextColumns.detect(stated);
+    texts.ifPresent(
+        found ->
+            say(
+                "columns",
+                "taken as texts: client.yaml gets data.text: %s and %s"
+                    .formatted(
+                        TextColumns.TEXT,
+                        found.label() == null ? "no data.label" : "data.label: " + found.label())));
+    return texts.orElse(stated);
   }
 
   /** The file of an earlier join stays as its owner has left it. */
@@ -376,6 +393,11 @@ final class JoinCommand extends Verb {
                       table.columns().stream()
                           .map(TableReport.Column::name)
                           .collect(Collectors.joining(", ")))));
+      if (table.columns().stream().anyMatch(column -> column.name().equals(TextColumns.TEXT))) {
+        say(
+            "columns",
+            "taken as a table: for a job on texts, state data.text and data.label in client.yaml");
+      }
       return;
     }
     TrainingEngine.missingLibrary()
