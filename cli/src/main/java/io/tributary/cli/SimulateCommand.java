@@ -3,6 +3,7 @@ package io.tributary.cli;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationDisplay;
 import io.tributary.cli.simulate.SimulationRequest;
+import io.tributary.cli.simulate.TextRequest;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
@@ -35,6 +36,7 @@ import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
+import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.Evaluation;
 import io.tributary.training.network.NetworkKind;
@@ -79,6 +81,7 @@ import picocli.CommandLine.ScopeType;
           + " updates that are expected. A quorum that the dropout would probably miss is refused.",
       "",
       "Examples:",
+      "  tributary simulate --job job.yaml --data sites --out run",
       "  tributary simulate --job examples/jobs/shakespeare.yaml --sites 20",
       "  tributary simulate --job examples/jobs/shakespeare.yaml --sites 100 \\",
       "      --cohort 100 --partition dirichlet:0.3 --dropout 0.1 --seed 7 \\",
@@ -93,7 +96,7 @@ final class SimulateCommand extends Verb {
       List.of(
           ("--data --test --config --sites --site-column --partition --dropout --masks --seed --rounds"
                   + " --cohort --quorum --threads --workers --decimal-comma --encoding --resize"
-                  + " --initial-weights --kind --output")
+                  + " --initial-weights --kind --output --text --label")
               .split(" ", -1));
 
   /** If a table is a query, these choose the query and the jar of its driver. */
@@ -123,14 +126,30 @@ final class SimulateCommand extends Verb {
       names = "--sites",
       scope = ScopeType.INHERIT,
       description =
-          "The number of virtual sites. Required, except for a table with --site-column or --partition by-file.")
+          "The number of virtual sites. Without it, each file or folder in a directory of texts is a site."
+              + " A table needs it, except with --site-column or --partition by-file.")
   private Integer sites;
 
   @Option(
       names = "--site-column",
       scope = ScopeType.INHERIT,
-      description = "The column of a table that names each row's site.")
+      description = "The column that names each row's site.")
   private String siteColumn;
+
+  @Option(
+      names = "--text",
+      paramLabel = "COLUMN",
+      scope = ScopeType.INHERIT,
+      description = "For texts in CSV or JSON Lines: their column. May be repeated. Default: text.")
+  private List<String> textColumns;
+
+  @Option(
+      names = "--label",
+      paramLabel = "COLUMN",
+      scope = ScopeType.INHERIT,
+      description =
+          "The column of the texts' labels. Default: the job's data.label.name, or label.")
+  private String labelColumn;
 
   @Option(
       names = "--test",
@@ -188,8 +207,8 @@ final class SimulateCommand extends Verb {
           "How texts or rows are dealt: "
               + Partition.KINDS
               + ". See docs/simulation.md."
-              + " Default: ${DEFAULT-VALUE}.")
-  private String partition = "iid";
+              + " Default: iid, or by-file for texts without --sites.")
+  private String partition;
 
   @Option(
       names = "--dropout",
@@ -225,8 +244,8 @@ final class SimulateCommand extends Verb {
       names = "--data",
       scope = ScopeType.INHERIT,
       description =
-          "A table, pictures, a text file, or a directory. Each text file is a class; with --partition"
-              + " by-file each file is a site. Default: three plays by speaking role.")
+          "A table, pictures or texts: a file or a directory. Texts are plain, CSV or JSON Lines,"
+              + " or lie in folders by label. Default: three plays by speaking role.")
   private Path data;
 
   @Option(
@@ -309,7 +328,7 @@ final class SimulateCommand extends Verb {
     tables = written;
     JobSpec stated = JobSpec.read(job);
     Usage.require(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
-    SimulatedData.TableRows rows = table(stated.modelConfig());
+    SimulatedData rows = stated.modelConfig() instanceof TextModelConfig ? texts(stated) : table();
     Usage.require(
         sites != null, "--sites is missing: say how many, or name a table's --site-column");
     Deal deal =
@@ -493,8 +512,7 @@ final class SimulateCommand extends Verb {
     return Collections.max(exitCodes);
   }
 
-  /** Reads the table of a job that has one, and takes its natural sites; null for texts. */
-  private SimulatedData.TableRows rows(ModelConfig model) {
+  private void requireOptionsFit(ModelConfig model) {
     Usage.require(
         trainer == null || (model instanceof ExternalConfig && network == null),
         "--trainer goes with model.external, and without --network");
@@ -504,29 +522,55 @@ final class SimulateCommand extends Verb {
     Usage.require(
         test == null || model instanceof TableConfig,
         "--test is for jobs with data.features or data.image: leave it out");
-    return table(model);
   }
 
-  private SimulatedData.TableRows table(ModelConfig model) {
-    if (model instanceof TextModelConfig) {
-      Usage.require(
-          siteColumn == null, "--site-column is for tables, but the job reads texts: leave it out");
-      return null;
+  private TextRequest textRequest() {
+    return new TextRequest(
+        data,
+        () -> tables.texts(data, textColumns, labelColumn),
+        textColumns != null || labelColumn != null,
+        sites,
+        siteColumn,
+        partition);
+  }
+
+  /** Reads texts that are dealt whole, and takes their natural sites; null for running text. */
+  private TextRecords texts(JobSpec stated) {
+    TextRecords texts =
+        textRequest().read(stated, warning -> err().println("warning: " + warning)).orElse(null);
+    Usage.require(
+        texts == null || !tables.excludesTexts(),
+        "--decimal-comma and --resize are not for texts: leave them out");
+    choosePartition(sites == null ? "by-file" : "iid");
+    if (sites == null) {
+      sites = texts.parts().size();
     }
+    return texts;
+  }
+
+  private void choosePartition(String standard) {
+    Usage.require(
+        siteColumn == null || partition == null || partition.equals("iid"),
+        "--site-column says where each row goes: leave out --partition");
+    partition = siteColumn != null ? "by-file" : partition != null ? partition : standard;
+  }
+
+  /** Reads the job's table, and takes its natural sites; null if a trainer has its own data. */
+  private SimulatedData.TableRows table() {
+    Usage.require(
+        textColumns == null && labelColumn == null,
+        "--text and --label are for texts, but the job reads a table: leave them out");
+    choosePartition("iid");
     if (trainer != null && data == null && siteColumn == null && partition.equals("iid")) {
       return null;
     }
     Usage.require(data != null, "the job reads a table: name it by --data FILE");
-    Usage.require(
-        siteColumn == null || partition.equals("iid"),
-        "--site-column says where each row goes: leave out --partition");
     SimulatedData.TableRows rows =
         new SimulatedData.TableRows(
             tables.read(data, true),
             siteColumn,
             network == null ? null : ProgramFile.of(network),
             kind);
-    partition = siteColumn == null ? partition : "by-file";
     if (sites == null && partition.equals("by-file")) {
       sites = rows.naturalSites().size();
     }
@@ -555,7 +599,11 @@ final class SimulateCommand extends Verb {
     Usage.require(
         (stated.model().initialWeights() == null) == (initialWeights == null),
         "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
-    SimulatedData.TableRows rows = rows(stated.modelConfig());
+    requireOptionsFit(stated.modelConfig());
+    if (stated.modelConfig() instanceof TextModelConfig) {
+      return simulate(directory, stated, texts(stated));
+    }
+    SimulatedData.TableRows rows = table();
     try (TrainerProcesses processes =
         trainer == null ? null : new TrainerProcesses(trainer, rows)) {
       return simulate(directory, stated, processes == null ? rows : processes);

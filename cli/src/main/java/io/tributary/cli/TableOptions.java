@@ -12,6 +12,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ImageSize;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine.Option;
@@ -22,7 +23,7 @@ final class TableOptions {
       names = "--config",
       paramLabel = "SITE.yaml",
       description =
-          "A site's file. The table is read with its column names, words and units."
+          "A site's file. The data is read with its column names, words and units."
               + " Default: those of the job.")
   Path config;
 
@@ -88,6 +89,28 @@ final class TableOptions {
       keys.put("encoding", encoding);
     }
     return Usage.checked(() -> Kinds.create(DataSource.class, keys));
+  }
+
+  /** Texts, with these columns in place of those of the site's file; either may be null. */
+  DataSource texts(Path path, List<String> text, String label) {
+    DataSource site = config == null ? null : SiteConfig.read(config).data();
+    Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
+    keys.put("path", path.toString());
+    if (text != null) {
+      keys.put("text", text);
+    }
+    if (label != null) {
+      keys.put("label", label);
+    }
+    if (encoding != null) {
+      keys.put("encoding", encoding);
+    }
+    return Usage.checked(() -> Kinds.create(DataSource.class, keys));
+  }
+
+  /** Whether an option is stated that only numbers or pictures have a use for. */
+  boolean excludesTexts() {
+    return decimalComma || resize != null;
   }
 
   Table read(Path path) {

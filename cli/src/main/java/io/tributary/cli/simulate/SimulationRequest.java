@@ -47,7 +47,7 @@ public record SimulationRequest(
     return resolve(out, null);
   }
 
-  /** The same with the rows of a table, which were read already, in place of texts. */
+  /** The same with rows or whole texts, which were read already, in place of running text. */
   public SimulationOptions resolve(Path out, SimulatedData rows) throws IOException {
     Partition dealt;
     try {

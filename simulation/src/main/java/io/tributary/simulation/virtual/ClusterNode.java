@@ -5,6 +5,8 @@ import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.TextDatasets;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
@@ -39,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
@@ -59,7 +62,8 @@ public final class ClusterNode implements Cluster.Node {
       List<String> names,
       String table,
       String siteColumn,
-      NetworkKind network) {}
+      NetworkKind network,
+      boolean textRecords) {}
 
   /** How a site's work ended; one of refusal, digest and evaluation is there. */
   record Report(
@@ -84,7 +88,9 @@ public final class ClusterNode implements Cluster.Node {
     SimulatedData.TableRows rows =
         options.data() instanceof SimulatedData.TableRows table ? table : null;
     String source = null;
-    if (rows == null) {
+    if (options.data() instanceof TextRecords texts) {
+      files.addAll(texts.serialized());
+    } else if (rows == null) {
       files.addAll(((SimulatedData.Texts) options.data()).texts());
     } else {
       Path path = Path.of(rows.table().source().path()).toAbsolutePath().normalize();
@@ -117,7 +123,8 @@ public final class ClusterNode implements Cluster.Node {
                     files.stream().map(SourceText::name).toList(),
                     source,
                     rows == null ? null : rows.siteColumn(),
-                    rows == null || rows.network() == null ? null : rows.kind()))));
+                    rows == null || rows.network() == null ? null : rows.kind(),
+                    options.data() instanceof TextRecords))));
     long bytes = files.stream().mapToLong(file -> Integer.BYTES + file.bytes().length).sum();
     if (bytes > MAX_RECIPE_BYTES) {
       throw UserErrorException.usage(
@@ -144,7 +151,13 @@ public final class ClusterNode implements Cluster.Node {
     ByteBuffer parts = ByteBuffer.wrap(recipe);
     Head head = Json.MAPPER.readValue(next(parts), Head.class);
     SimulatedData data;
-    if (head.table() == null) {
+    if (head.textRecords()) {
+      SortedMap<String, TextDataset> texts = new TreeMap<>();
+      for (String name : head.names()) {
+        texts.put(name, TextDatasets.deserialize(next(parts)));
+      }
+      data = new TextRecords(texts);
+    } else if (head.table() == null) {
       data =
           new SimulatedData.Texts(
               head.names().stream().map(name -> new SourceText(name, next(parts))).toList());

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
@@ -47,22 +48,24 @@ public record Deal(
                   .toList(),
               classes.stream().map(List::size).toList(),
               options.sites());
-      int[] classOf = new int[rows.table().rows()];
-      Arrays.fill(classOf, -1); // a row that the job cannot use
-      for (int c = 0; c < classes.size(); c++) {
-        for (int row : classes.get(c)) {
-          classOf[row] = c;
-        }
-      }
-      rows.shares(job, options.partition(), options.sites(), all)
-          .forEach(
-              (site, own) -> {
-                int[] counts = new int[columns.names.size()];
-                IntStream.of(own)
-                    .filter(row -> classOf[row] >= 0)
-                    .forEach(row -> counts[columns.of[classOf[row]]]++);
-                sites.put(site.value(), IntStream.of(counts).boxed().toList());
-              });
+      sites.putAll(
+          columns.count(
+              classes,
+              rows.table().rows(),
+              rows.shares(job, options.partition(), options.sites(), all)));
+    } else if (options.data() instanceof TextRecords texts) {
+      SortedMap<String, List<Integer>> named = texts.classes();
+      List<List<Integer>> classes = List.copyOf(named.values());
+      columns =
+          new Columns(
+              List.copyOf(named.keySet()),
+              classes.stream().map(List::size).toList(),
+              options.sites());
+      sites.putAll(
+          columns.count(
+              classes,
+              texts.count(),
+              texts.shares(options.partition(), options.sites(), job.seed())));
     } else {
       List<SourceText> texts = ((SimulatedData.Texts) options.data()).texts();
       columns =
@@ -105,6 +108,28 @@ public record Deal(
       if (of.length > most) {
         names.add("(" + (of.length - most) + " others)");
       }
+    }
+
+    /** How many of its rows each site has in each column. */
+    Map<String, List<Integer>> count(
+        List<List<Integer>> classes, int rows, Map<SiteName, int[]> shares) {
+      Map<String, List<Integer>> sites = new TreeMap<>();
+      int[] classOf = new int[rows];
+      Arrays.fill(classOf, -1); // a row that the job cannot use
+      for (int c = 0; c < classes.size(); c++) {
+        for (int row : classes.get(c)) {
+          classOf[row] = c;
+        }
+      }
+      shares.forEach(
+          (site, own) -> {
+            int[] counts = new int[names.size()];
+            IntStream.of(own)
+                .filter(row -> classOf[row] >= 0)
+                .forEach(row -> counts[of[classOf[row]]]++);
+            sites.put(site.value(), IntStream.of(counts).boxed().toList());
+          });
+      return sites;
     }
   }
 

@@ -16,6 +16,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingEngine;
@@ -30,7 +31,6 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -41,12 +41,15 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /** What a simulation deals to its sites: texts, or the rows of a table. */
 public sealed interface SimulatedData
-    permits SimulatedData.Given, SimulatedData.Texts, SimulatedData.TableRows, TrainerProcesses {
+    permits SimulatedData.Given,
+        SimulatedData.Texts,
+        SimulatedData.TableRows,
+        TextRecords,
+        TrainerProcesses {
   /**
    * One site's share.
    *
@@ -102,19 +105,20 @@ public sealed interface SimulatedData
       SortedMap<SiteName, Site> dealt = new TreeMap<>();
       partition
           .deal(texts, sites, job.seed())
-          .forEach(
-              (name, text) ->
-                  dealt.put(
-                      name,
-                      new Site(
-                          text.size(),
-                          engine ->
-                              new ModelTrainer(
-                                  engine,
-                                  job.protectsRecords()
-                                      ? SiteData.ofParagraphs(text.bytes())
-                                      : text.data()))));
+          .forEach((name, text) -> dealt.put(name, site(job, text)));
       return dealt;
+    }
+
+    /** Bytes are put together for each task; tokens cost too much for that, and are kept. */
+    private static Site site(JobSpec job, SiteText text) {
+      Supplier<SiteData> data =
+          () -> job.protectsRecords() ? SiteData.ofParagraphs(text.bytes()) : text.data();
+      if (job.modelConfig() instanceof TextModelConfig model
+          && !model.tokenizer().equals(TextModelConfig.BYTES)) {
+        SiteData kept = data.get();
+        return new Site(text.size(), engine -> new ModelTrainer(engine, kept));
+      }
+      return new Site(text.size(), engine -> new ModelTrainer(engine, data.get()));
     }
 
     @Override
@@ -193,7 +197,8 @@ public sealed interface SimulatedData
         Set<String> taken = new HashSet<>();
         naturalSites()
             .forEach(
-                (name, rows) -> dealt.put(FileSites.unique(name, taken), ascending(rows.stream())));
+                (name, rows) ->
+                    dealt.put(FileSites.unique(name, taken), RowShares.ascending(rows.stream())));
         if (dealt.size() != sites) {
           throw new UserErrorException(
               UserErrorException.Kind.USAGE,
@@ -202,24 +207,7 @@ public sealed interface SimulatedData
         }
         return dealt;
       }
-      Optional<List<List<Integer>>> skewed =
-          new Skews<>(classes, sites, job.seed()).deal(partition);
-      if (skewed.isPresent()) {
-        skewed
-            .get()
-            .forEach(
-                own -> dealt.put(Partition.siteName(dealt.size(), sites), ascending(own.stream())));
-        return dealt;
-      }
-      long rows = classes.stream().mapToLong(List::size).sum();
-      Supplier<Supplier<Integer>> draws = partition.draws(classes, row -> 1, job.seed());
-      for (int i = 0; i < sites; i++) {
-        dealt.put(
-            Partition.siteName(i, sites),
-            ascending(
-                Stream.generate(draws.get()).limit(rows * (i + 1) / sites - rows * i / sites)));
-      }
-      return dealt;
+      return RowShares.deal(classes, partition, sites, job.seed());
     }
 
     /** The usable rows by their labels. */
@@ -298,10 +286,6 @@ public sealed interface SimulatedData
       String label = label(job);
       features.removeIf(label::equals);
       return new NumericSource(table.source().path(), label, features.stream().distinct().toList());
-    }
-
-    private static int[] ascending(Stream<Integer> rows) {
-      return rows.mapToInt(row -> row).sorted().toArray();
     }
 
     private Site site(JobSpec job, int[] rows, int threads, double noise) {
