@@ -2,7 +2,6 @@ package io.tributary.cli;
 
 import io.tributary.cli.job.DefaultCohort;
 import io.tributary.cli.job.JobChanges;
-import io.tributary.cli.job.JobDraft;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -15,8 +14,6 @@ import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
-import io.tributary.coordinator.job.RoundRecord;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -25,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -34,7 +30,7 @@ import picocli.CommandLine.Parameters;
 final class JobCommand extends Noun {
   JobCommand() {
     super(
-        New.class,
+        JobNewCommand.class,
         Check.class,
         Submit.class,
         ListAll.class,
@@ -87,94 +83,6 @@ final class JobCommand extends Noun {
   abstract static class OneJob extends Question {
     @Parameters(paramLabel = "NAME", description = "The job's name.")
     String name;
-  }
-
-  /** {@code job new}. */
-  @Command(
-      name = "new",
-      description = "Draft a job from one table, or from statistics. Read it before you submit it.",
-      footer = {
-        "",
-        "Example:",
-        "  tributary job new --from patients.csv --label disease --out job.yaml"
-      })
-  static final class New extends Verb {
-    @Option(names = "--from", description = "A CSV or JSON Lines file.")
-    private Path from;
-
-    @Option(
-        names = "--from-statistics",
-        paramLabel = "JOB",
-        description =
-            "A completed job with objective: statistics, in place of --from. --config is"
-                + " then the coordinator's file.")
-    private String statistics;
-
-    @Option(names = "--label", required = true, description = "The column to predict.")
-    private String label;
-
-    @Option(names = "--name", description = "The job's name. Default: made from --label.")
-    private String name;
-
-    @Option(
-        names = "--sites",
-        description = "The number of sites. Default: 2, or as many as gave the statistics.")
-    private Integer sites;
-
-    @Option(
-        names = "--out",
-        description = "The file to make; never overwritten. Default: print it.")
-    private Path out;
-
-    @Mixin private TableOptions tables;
-    @Mixin private CoordinatorQuestion.Remote remote;
-
-    @Override
-    public Integer call() throws IOException {
-      Usage.require(
-          (from == null) != (statistics == null),
-          "state either --from FILE or --from-statistics JOB");
-      String job;
-      if (from != null) {
-        job = JobDraft.of(tables.read(from), label, name, sites == null ? 2 : sites);
-      } else {
-        JobReader jobs =
-            remote.isAsked(tables.config)
-                ? remote.client()
-                : JobReader.of(Path.of(CoordinatorConfig.read(tables.config).home()));
-        RoundRecord.HeldOut found =
-            jobs.job(statistics).status().history().stream()
-                .map(RoundRecord::heldOut)
-                .filter(each -> each != null && each.statistics() != null)
-                .findFirst()
-                .orElseThrow(
-                    () ->
-                        UserErrorException.usage(
-                            "job "
-                                + statistics
-                                + " has no statistics: name a completed one with objective: statistics"));
-        job =
-            JobDraft.of(
-                jobs.spec(statistics).data().columns(),
-                found.statistics(),
-                label,
-                name,
-                sites == null
-                    ? (int) found.sites().stream().filter(site -> site.loss() != null).count()
-                    : sites);
-      }
-      LiveLine.finish();
-      NewOutput.text(out, out(), text -> text.write(job));
-      if (out != null) {
-        out()
-            .println(
-                "Wrote "
-                    + out
-                    + ". Read it before you give it to anybody: its ranges and values come from"
-                    + (from == null ? " the sites' tables." : " your table."));
-      }
-      return 0;
-    }
   }
 
   /** {@code job check}. */

@@ -73,7 +73,7 @@ public final class JobDraft {
       throw refused(table, "has no column of numbers or categories beside the label");
     }
     return draft(
-        name != null ? name : nameOf(label.name()),
+        name != null ? name : nameOf(label.name(), "table"),
         features,
         label.name(),
         number ? range(label) : null,
@@ -98,7 +98,7 @@ public final class JobDraft {
             .mapToObj(at -> feature(asked.get(at), found.columns().get(at)))
             .toList();
     return draft(
-        name != null ? name : nameOf(label),
+        name != null ? name : nameOf(label, "table"),
         features,
         label,
         scaling(found.columns().get(labelAt)),
@@ -178,10 +178,11 @@ public final class JobDraft {
     return job;
   }
 
-  private static String nameOf(String label) {
+  /** A job's name like a word, if that makes one. */
+  static String nameOf(String word, String otherwise) {
     String plain =
-        label.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", " ").strip().replace(' ', '-');
-    return plain.matches(".{1,63}") ? plain : "table";
+        word.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", " ").strip().replace(' ', '-');
+    return plain.matches(".{1,63}") ? plain : otherwise;
   }
 
   private static String feature(Table table, Table.Column column) {
@@ -269,7 +270,7 @@ public final class JobDraft {
             Word.of(Math.ceil(column.numbers().getMax() / step) * step));
   }
 
-  private static String words(Collection<String> values) {
+  static String words(Collection<String> values) {
     return values.stream().map(Word::yaml).toList().toString();
   }
 
