@@ -55,6 +55,9 @@ public final class Inside extends URLClassLoader {
   /** This executor's one node. With local[N], a sweep's next run finds the last one's here. */
   static synchronized Cluster.Node node(Supplier<byte[]> recipe, String scratch) throws Exception {
     if (!scratch.equals(nodeScratch)) { // each run has its own
+      if (node != null) {
+        node.release();
+      }
       byte[] bytes = recipe.get();
       try {
         node =
@@ -64,11 +67,12 @@ public final class Inside extends URLClassLoader {
                     () ->
                         loader
                             .loadClass("io.tributary.simulation.virtual.ClusterNode")
-                            .getConstructor(byte[].class, Path.class)
+                            .getConstructor(byte[].class, Path.class, Path.class)
                             .newInstance(
                                 bytes,
                                 Files.createTempDirectory(
-                                    Path.of(scratch).toAbsolutePath(), "data")));
+                                    Path.of(scratch).toAbsolutePath(), "data"),
+                                Path.of(scratch)));
         nodeScratch = scratch;
       } catch (InvocationTargetException e) {
         throw new IOException("an executor cannot deal the data: " + e.getCause());

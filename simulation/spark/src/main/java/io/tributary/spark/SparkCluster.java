@@ -3,6 +3,7 @@ package io.tributary.spark;
 import io.tributary.simulation.virtual.Cluster;
 import java.io.IOException;
 import java.io.Serializable;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -67,13 +68,22 @@ public final class SparkCluster implements Cluster {
                       "spark.executorEnv.GOMP_SPINCOUNT",
                       "1000")
                   .forEach(conf::setIfMissing);
-              if (address().startsWith("local")) {
+              if (address().equals("local") || address().startsWith("local[")) {
                 conf.setIfMissing("spark.driver.host", "127.0.0.1")
                     .remove("spark.jars"); // this process has it
               }
               spark = new JavaSparkContext(conf);
               return spark.broadcast(bytes);
             });
+  }
+
+  @Override
+  public void share(Path file) throws IOException {
+    ask(
+        () -> {
+          spark.addFile(file.toUri().toString());
+          return null;
+        });
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
@@ -19,6 +20,13 @@ public interface Cluster extends AutoCloseable {
 
   /** Connects, and gives every {@link Node} the recipe. */
   void open(byte[] recipe) throws IOException;
+
+  /**
+   * Sends a large file to every node once, under its name: after {@link #open}, before any work.
+   */
+  default void share(Path file) throws IOException {
+    throw new IOException("the cluster at " + address() + " cannot send a base model to its nodes");
+  }
 
   /** The round and model of all work from now on. Updates that were kept before are dropped. */
   void begin(int round, float[] weights) throws IOException;
@@ -47,5 +55,8 @@ public interface Cluster extends AutoCloseable {
 
     /** Adds an update to a sum in place; null stands for zeros. */
     long[] add(long[] sum, byte[] update, byte[] order);
+
+    /** Frees its engines, and with them a base model, when its run is over. */
+    default void release() {}
   }
 }

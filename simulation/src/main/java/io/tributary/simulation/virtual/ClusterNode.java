@@ -23,6 +23,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.Sha256;
@@ -82,7 +83,7 @@ public final class ClusterNode implements Cluster.Node {
   private final Deque<WorkerPool> idle =
       new ConcurrentLinkedDeque<>(); // engines belong to threads, and Spark's come and go
 
-  /** All that a node needs: nodes share no disk with the driver. */
+  /** All that a node needs but a base model: nodes share no disk with the driver. */
   static byte[] recipe(SimulationOptions options) throws IOException {
     List<SourceText> files = new ArrayList<>();
     SimulatedData.TableRows rows =
@@ -148,6 +149,11 @@ public final class ClusterNode implements Cluster.Node {
    * @param scratch an empty directory that the cluster deletes
    */
   public ClusterNode(byte[] recipe, Path scratch) throws IOException {
+    this(recipe, scratch, scratch);
+  }
+
+  /** The same, with the directory in which the files of {@link Cluster#share} arrive. */
+  public ClusterNode(byte[] recipe, Path scratch, Path shared) throws IOException {
     ByteBuffer parts = ByteBuffer.wrap(recipe);
     Head head = Json.MAPPER.readValue(next(parts), Head.class);
     SimulatedData data;
@@ -182,6 +188,9 @@ public final class ClusterNode implements Cluster.Node {
               head.network());
     }
     this.job = JobSpec.fromJson(head.job().getBytes(StandardCharsets.UTF_8));
+    if (job.model().base() != null) {
+      BaseFiles.offer(job.model().base().in(shared));
+    }
     this.threads = head.threads();
     SortedMap<SiteName, SimulatedData.Site> dealt =
         data.deal(job, Partition.parse(head.partition()), head.sites(), threads);
@@ -253,6 +262,13 @@ public final class ClusterNode implements Cluster.Node {
       report = new Report(site, 0, e.getMessage(), null, 0, null, null);
     }
     return new byte[][] {Json.MAPPER.writeValueAsBytes(report), kept};
+  }
+
+  @Override
+  public void release() {
+    for (WorkerPool worker = idle.poll(); worker != null; worker = idle.poll()) {
+      worker.close();
+    }
   }
 
   /** Says for how much an update counts, and which one its ticket has promised. */

@@ -14,6 +14,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SiteCertificates;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
@@ -200,6 +201,9 @@ public final class Simulation {
     if (cluster.isPresent()) {
       try {
         cluster.get().open(ClusterNode.recipe(options));
+        if (job.model().base() != null) {
+          cluster.get().share(BaseFiles.locate(job.model().base()));
+        }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
