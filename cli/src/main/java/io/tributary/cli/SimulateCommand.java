@@ -1,9 +1,12 @@
 package io.tributary.cli;
 
+import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationDisplay;
 import io.tributary.cli.simulate.SimulationRequest;
 import io.tributary.cli.simulate.TextRequest;
+import io.tributary.cli.simulate.Workers;
+import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
@@ -39,6 +42,7 @@ import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.Evaluation;
+import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.network.NetworkKind;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
@@ -252,7 +256,7 @@ final class SimulateCommand extends Verb {
       names = "--workers",
       description =
           "How many sites train at the same time; results do not depend on it. Default: the"
-              + " machine's cores, divided by --threads.")
+              + " machine's cores, divided by --threads, or fewer if a pretrained model needs their memory.")
   private Integer workers;
 
   @Option(
@@ -280,6 +284,7 @@ final class SimulateCommand extends Verb {
   private OutputFormat output = OutputFormat.TEXT;
 
   private SimulationListener quiet; // hears the rounds in place of the user
+  private Integer countedSites; // kept, because counting may read all texts
 
   @Override
   public Integer call() throws IOException {
@@ -326,7 +331,7 @@ final class SimulateCommand extends Verb {
       throws IOException {
     Usage.require(job != null, "--job is missing: name the job's file");
     tables = written;
-    JobSpec stated = JobSpec.read(job);
+    JobSpec stated = JobFiles.read(job, this::siteCount);
     Usage.require(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
     SimulatedData rows = stated.modelConfig() instanceof TextModelConfig ? texts(stated) : table();
     Usage.require(
@@ -524,6 +529,28 @@ final class SimulateCommand extends Verb {
         "--test is for jobs with data.features or data.image: leave it out");
   }
 
+  /** The number of sites of a job on texts. */
+  int siteCount() {
+    if (countedSites == null) {
+      countedSites = textRequest().siteCount();
+    }
+    Usage.requireRange("--sites", countedSites, 1, Partition.MAX_SITES);
+    return countedSites;
+  }
+
+  /** The folders of the texts' files, where they are labels or sites for this job; else empty. */
+  String folders(JobSpec stated) {
+    if (data == null
+        || !(stated.modelConfig() instanceof TextModelConfig)
+        || (sites != null && stated.objective() != Objective.CLASSIFICATION)) {
+      return "";
+    }
+    return DataFiles.at(data).stream()
+        .map(file -> data.relativize(file).getParent())
+        .toList()
+        .toString();
+  }
+
   private TextRequest textRequest() {
     return new TextRequest(
         data,
@@ -592,7 +619,7 @@ final class SimulateCommand extends Verb {
   }
 
   private int simulate(Path directory) throws IOException {
-    JobSpec stated = JobSpec.read(job);
+    JobSpec stated = JobFiles.read(job, this::siteCount);
     Usage.require(
         !stated.asksStatistics(),
         "statistics are asked of real sites: `tributary client explain` shows one site's answer");
@@ -622,6 +649,10 @@ final class SimulateCommand extends Verb {
                 job, data, sites, partition, dropout, seed, rounds, cohort, quorum, workers,
                 threads)
             .resolve(directory, rows);
+    Optional<Cluster> cluster = cluster();
+    if (cluster.isEmpty()) {
+      Workers.requireRoom(options.job(), options.workers());
+    }
     RoundRules rules = options.job().round();
     double share = (double) Math.min(rules.selectedSites(), options.sites()) / options.sites();
     SimulationDisplay display =
@@ -641,7 +672,7 @@ final class SimulateCommand extends Verb {
                 "test",
                 tested),
             quiet == null ? display : quiet,
-            cluster());
+            cluster);
     if (study == null) {
       LiveLine.finish();
     }
@@ -697,6 +728,9 @@ final class SimulateCommand extends Verb {
         out == null
             ? "The model is deleted now; --out DIR keeps it."
             : "The model is in " + model.path());
+    if (out != null && study == null && result.isCompleted()) {
+      more.addAll(NextSteps.afterSimulation(options.job(), out));
+    }
     if (study != null) {
       DurableFiles.write(out.resolve(Study.RESULT), Json.MAPPER.writeValueAsBytes(json));
     }

@@ -8,6 +8,7 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.TimeLeft;
 import io.tributary.cli.simulate.Trials;
+import io.tributary.cli.simulate.Workers;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
@@ -20,6 +21,7 @@ import io.tributary.common.store.Sha256;
 import io.tributary.simulation.virtual.RoundLine;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -224,10 +226,11 @@ final class Study implements Supplier<Activity> {
     Usage.require(
         !cluster || (options.workers == null && !options.planOnly),
         "a cluster's cores are its workers: leave out --workers and --plan-only");
-    long first = firstSeed == null ? JobSpec.read(job).seed() : firstSeed;
+    long first = firstSeed == null ? JobFiles.read(job, any::siteCount).seed() : firstSeed;
     Map<Path, String> contents = new HashMap<>();
     for (Setting setting : settings) {
-      Integer rounds = SimulateCommand.of(setting.options()).rounds;
+      SimulateCommand command = SimulateCommand.of(setting.options());
+      Integer rounds = command.rounds;
       String how = identity(setting.options(), contents);
       for (int i = 0; i < seedCount; i++) {
         Map<String, String> set = new LinkedHashMap<>(setting.set());
@@ -235,9 +238,13 @@ final class Study implements Supplier<Activity> {
         if (rounds != null) { // for the time that is left
           set.put("rounds", rounds.toString());
         }
-        String yaml = JobChanges.ofFile(job, option, set);
-        JobSpec spec = JobSpec.fromYaml(yaml);
-        String digest = Sha256.hex((new String(spec.toJson(), UTF_8) + how).getBytes(UTF_8));
+        String yaml = JobChanges.ofFile(job, option, set, command::siteCount);
+        JobSpec spec =
+            JobFiles.fromYaml(
+                yaml, job.toAbsolutePath().getParent(), job.toString(), command::siteCount);
+        String digest =
+            Sha256.hex(
+                (new String(spec.toJson(), UTF_8) + how + command.folders(spec)).getBytes(UTF_8));
         String words = setting.name().toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.]+", "-");
         String name =
             "%s-seed%d-%s.yaml"
@@ -361,6 +368,10 @@ final class Study implements Supplier<Activity> {
       return List.of();
     }
     if (!open.isEmpty()) {
+      if (!cluster) {
+        open.forEach(
+            run -> Workers.requireRoom(run.job, options.workers == null ? 1 : options.workers));
+      }
       LiveLine.show(this);
       work(open);
     }
@@ -408,8 +419,13 @@ final class Study implements Supplier<Activity> {
             .orElseThrow();
     long room = machine.maxMemory() / (RUN_BYTES + PARAMETER_BYTES * parameters);
     int wanted = parameters < TINY_PARAMETERS && options.workers == null ? 2 * cores : cores;
-    int lanes = cluster ? 1 : (int) Math.max(1, Math.min(room, Math.min(wanted, open.size())));
-    Integer workers = cluster ? null : Math.min(cores, Math.max(2, (cores + lanes - 1) / lanes));
+    // A run on a base model plans its workers for all the memory.
+    boolean alone = cluster || open.stream().anyMatch(run -> run.job.model().base() != null);
+    int lanes = alone ? 1 : (int) Math.max(1, Math.min(room, Math.min(wanted, open.size())));
+    Integer workers =
+        alone
+            ? options.workers
+            : Integer.valueOf(Math.min(cores, Math.max(2, (cores + lanes - 1) / lanes)));
     Queue<Run> queue = new ConcurrentLinkedQueue<>(open);
     Callable<Void> lane =
         () -> {

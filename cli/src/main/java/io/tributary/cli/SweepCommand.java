@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -89,7 +90,7 @@ final class SweepCommand extends Verb {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    JobSpec stated = JobSpec.read(job);
+    JobSpec stated = JobFiles.read(job, () -> siteCount(settings("").get(0)));
     List<Study.Setting> settings = settings(stated.name());
     Path folder = options.folder(stated.name());
     Study study = new Study(job, "--vary", settings, seed, seeds, folder, options, err());
@@ -133,7 +134,7 @@ final class SweepCommand extends Verb {
                   best.name(),
                   file,
                   String.join(" ", best.options()),
-                  JobChanges.ofFile(job, "--vary", best.set()));
+                  JobChanges.ofFile(job, "--vary", best.set(), () -> siteCount(best)));
       Files.createDirectories(file.getParent());
       DurableFiles.write(file, yaml.getBytes(StandardCharsets.UTF_8));
       json.put("best", best.name());
@@ -147,6 +148,10 @@ final class SweepCommand extends Verb {
           more.forEach(text::println);
         });
     return ranked.isEmpty() ? UserErrorException.Kind.FAILED.exitCode() : 0;
+  }
+
+  private static int siteCount(Study.Setting setting) {
+    return SimulateCommand.of(setting.options()).siteCount();
   }
 
   private Sheet.Table table(List<Trials> all, List<Trials> ranked, List<Score> shown) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -104,6 +105,18 @@ class SimulateTextsTest {
     here.run(0, CLASSIFY + "~sites --out ~run");
     here.write("sites/north.csv", "text,label\n" + reviews("film", 40, "%s,good"));
     assertThat(here.run(3, CLASSIFY + "~sites --out ~run")).contains("the texts are not the same");
+  }
+
+  @Test
+  void aSweepRunsAnewWhenATextMovesToAnotherLabel() throws IOException {
+    for (int i = 10; i < 70; i++) {
+      here.write("tree/%s/%d.txt".formatted(i < 40 ? "bad" : "good", i), "text " + i);
+    }
+    String sweep = "sweep --job ~classifier.yaml --data ~tree --sites 2 --seeds 1 --out ~runs";
+    here.run(0, sweep);
+    Files.move(
+        here.directory().resolve("tree/bad/39.txt"), here.directory().resolve("tree/good/39.txt"));
+    assertThat(here.json(sweep).get("found").asInt()).isZero();
   }
 
   @Test

@@ -4,13 +4,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OldSpelling;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.training.jobs.JobFiles;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 
 /**
  * What {@code tributary job clone} makes different: keys of a job, named as in its file with dots
@@ -48,22 +54,50 @@ public final class JobChanges {
    * @param option how the user has asked for the changes
    */
   public static String ofFile(Path file, String option, Map<String, String> set) {
-    JobSpec stated = JobSpec.read(file);
+    return ofFile(file, option, set, () -> JobFiles.DEFAULT_SITES);
+  }
+
+  /**
+   * The same for so many sites. A directory in {@code model.from} becomes absolute, so that the
+   * text can be saved anywhere.
+   */
+  public static String ofFile(
+      Path file, String option, Map<String, String> set, IntSupplier sites) {
+    Path directory = file.toAbsolutePath().getParent();
+    JobSpec stated = JobFiles.read(file, sites);
     ObjectNode tree = ConfigReader.readYamlKeys(file);
-    if (!read(ConfigReader.toYaml(tree), file.toString()).equals(stated)) {
+    if (!JobFiles.fromYaml(ConfigReader.toYaml(tree), directory, file.toString(), sites)
+        .equals(stated)) {
       throw UserErrorException.usage(
           file
               + " has a value that changes when it is written again, such as the class 01: rename it");
     }
     change(tree, option, set);
-    var unusedChecked =
-        ConfigReader.readJson(
-            tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, file + " with " + set);
+    String source = file + " with " + set;
+    if (tree.get("model") instanceof ObjectNode model && model.has("from")) {
+      var unusedChecked = JobFiles.fromYaml(ConfigReader.toYaml(tree), directory, source, sites);
+      String from = model.get("from").asText();
+      Stream.of(directory.resolve(from), Path.of(from))
+          .filter(Files::isDirectory)
+          .findFirst()
+          .ifPresent(found -> model.put("from", realPath(found)));
+    } else {
+      var unusedChecked =
+          ConfigReader.readJson(
+              tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
+    }
     return ConfigReader.toYaml(tree);
   }
 
-  private static JobSpec read(String yaml, String source) {
-    return ConfigReader.readYamlText(yaml.getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
+  private static String realPath(Path directory) {
+    try {
+      return directory.toRealPath().toString();
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "model.from %s cannot be read (%s): check its permissions"
+              .formatted(directory, OneLine.of(e)),
+          e);
+    }
   }
 
   private static void change(ObjectNode tree, String option, Map<String, String> set) {

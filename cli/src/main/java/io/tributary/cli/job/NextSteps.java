@@ -7,6 +7,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -46,6 +47,21 @@ public final class NextSteps {
       out.printf("  %s coordinator start%s%n", command, config);
       out.printf("  %s job clone %s%s --name %s-2 --from-head%n", command, name, config, name);
     }
+  }
+
+  /** The lines that say what to do with the directory of {@code simulate --out}. */
+  public static List<String> afterSimulation(JobSpec job, Path out) {
+    if (onlySitesCanUse(job)) {
+      return List.of();
+    }
+    List<String> lines = new ArrayList<>(List.of("What next:"));
+    lines.add("  " + command() + " " + use(job.modelConfig(), out, ""));
+    if (job.model().base() != null && job.model().tuning().kind() == TuningRules.Kind.LORA) {
+      lines.add(
+          "  %s model export --model %s --format peft --out adapter"
+              .formatted(command(), word(shown(out))));
+    }
+    return lines;
   }
 
   private static boolean onlySitesCanUse(JobSpec job) {

@@ -13,6 +13,7 @@ import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationRules;
 import io.tributary.simulation.virtual.SourceText;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +57,8 @@ public record SimulationRequest(
       throw new UserErrorException(Kind.USAGE, e.getMessage(), e);
     }
     JobSpec fitted =
-        SimulationRules.fit(JobSpec.read(job), sites, dropout, seed, rounds, cohort, quorum);
+        SimulationRules.fit(
+            JobFiles.read(job, () -> sites), sites, dropout, seed, rounds, cohort, quorum);
     Data read =
         rows == null
             ? read(data, dealt, sites)
@@ -68,9 +70,7 @@ public record SimulationRequest(
         sites,
         dealt,
         dropout,
-        workers == null
-            ? Math.max(1, Runtime.getRuntime().availableProcessors() / Math.max(1, threads))
-            : workers,
+        workers == null ? Workers.standard(fitted, threads) : workers,
         threads,
         out,
         Liars.NONE,

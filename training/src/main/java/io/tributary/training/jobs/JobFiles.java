@@ -60,7 +60,12 @@ public final class JobFiles {
    * @param source how messages call the text
    */
   public static JobSpec fromYaml(String yaml, Path directory, String source) {
-    return read(yaml.getBytes(StandardCharsets.UTF_8), directory, source, () -> DEFAULT_SITES);
+    return fromYaml(yaml, directory, source, () -> DEFAULT_SITES);
+  }
+
+  /** The same for a caller that knows the number of sites. */
+  public static JobSpec fromYaml(String yaml, Path directory, String source, IntSupplier sites) {
+    return read(yaml.getBytes(StandardCharsets.UTF_8), directory, source, sites);
   }
 
   private static JobSpec read(byte[] yaml, Path directory, String source, IntSupplier sites) {

@@ -1,0 +1,29 @@
+package io.tributary.cli.simulate;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.finetune.MemoryNeed;
+import java.util.Optional;
+
+/** How many sites of a simulation train at a time. */
+public final class Workers {
+  private Workers() {}
+
+  /** As many as there are cores for, with so many threads each, and memory. */
+  public static int standard(JobSpec job, int threads) {
+    int cores = Math.max(1, Runtime.getRuntime().availableProcessors() / Math.max(1, threads));
+    return need(job).map(need -> Math.min(cores, need.enginesThatFit())).orElse(cores);
+  }
+
+  /** Refuses, with need and limit, a number that this process has no memory for. */
+  public static void requireRoom(JobSpec job, int workers) {
+    need(job).ifPresent(need -> need.require(workers));
+  }
+
+  /** It is known beforehand only of a model with a base. */
+  private static Optional<MemoryNeed> need(JobSpec job) {
+    return job.model().base() == null
+        ? Optional.empty()
+        : Optional.of(MemoryNeed.of((TransformerConfig) job.modelConfig()));
+  }
+}
