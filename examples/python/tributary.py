@@ -100,6 +100,11 @@ def _command():
     )
 
 
+def _complaint(errors: str) -> str:
+    """The error among what the command wrote to its standard error."""
+    return re.split(r"(?m)^tributary: ", errors.strip())[-1].split("\nUsage:")[0]
+
+
 # ---- a trainer, its model and its data ----
 
 
@@ -468,6 +473,13 @@ def _job_text(job, model=None, **defaults):
     return json.dumps(job)
 
 
+def _names_pretrained(text: str) -> bool:
+    """Whether a job, as JSON or YAML, has `model.from`. The standard library parses no YAML."""
+    bare = re.sub(r"(?m)(^|\s)#.*", "", text)
+    block = re.search(r"""(?m)^["']?model["']? *:.*(\n([ }].*)?)*""", bare)
+    return bool(re.search(r"""[\s{,]["']?from["']? *:""", block[0] if block else bare))
+
+
 def _scores(part):
     scores = {name: value for name, value in part.get("scores", {}).items() if isinstance(value, float)}
     return {"loss": part.get("loss"), **{re.sub("[A-Z]", r"_\g<0>", k).lower(): v for k, v in scores.items()}}
@@ -562,10 +574,11 @@ class Federation:
     """A running coordinator.
 
     Federation("https://HOST:7443", identity=DIR) with the directory of `tributary certs issue --operator NAME`;
-    by default $TRIBUTARY_IDENTITY, or ~/.tributary. On its machine also Federation("http://127.0.0.1:7444", token=…).
+    by default $TRIBUTARY_IDENTITY, or ~/.tributary. On its machine also Federation("http://127.0.0.1:7444", token=…),
+    with config=, the coordinator's YAML file, to submit jobs with `model.from`.
     """
 
-    def __init__(self, url, identity=None, token=None):
+    def __init__(self, url, identity=None, token=None, config: "str | os.PathLike[str] | None" = None):
         self.url, parts = url, urllib.parse.urlsplit(url)
         self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
         if parts.scheme == "https" and parts.hostname:
@@ -579,8 +592,10 @@ class Federation:
                 ) from None
             tls.set_alpn_protocols(["http/1.1"])
             self._dial = functools.partial(http.client.HTTPSConnection, parts.hostname, parts.port or 7443, context=tls)
+            self._options = [f"--coordinator={parts.netloc}", f"--identity={own.resolve()}"]
         elif parts.scheme == "http" and parts.hostname in ("127.0.0.1", "localhost", "::1"):
             self._dial = functools.partial(http.client.HTTPConnection, parts.hostname, parts.port or 7444)
+            self._options = [f"--config={Path(config).resolve()}"] if config else []
         else:
             raise Error(f"the address is {url} but must be https://HOST:PORT, or http:// for this machine")
 
@@ -627,7 +642,35 @@ class Federation:
                     elif values.any():
                         tensor["deviation"] = float(f"{(values**2).mean() ** 0.5:.3g}")
                 print("The first weights are drawn anew. tributary.save keeps pretrained ones.", file=sys.stderr)
-        return self._ask("POST", "jobs", body=_job_text(job, block))["job"]
+        text = _job_text(job, block)
+        if block or not _names_pretrained(text):
+            return self._ask("POST", "jobs", body=text)["job"]
+        if not isinstance(job, dict):
+            return self._submit_pretrained(Path(job))
+        with tempfile.TemporaryDirectory() as scratch:
+            Path(scratch, "job.yaml").write_text(text, encoding="utf-8")
+            return self._submit_pretrained(Path(scratch, "job.yaml"))
+
+    def _submit_pretrained(self, file: Path) -> str:
+        """The admin API takes resolved jobs only. The command resolves `model.from`, and uploads the base model."""
+        if not self._options:
+            raise Error(
+                f"a job with model.from cannot go to {self.url} by the token alone: give Federation the coordinator's"
+                " YAML file as config=, or its https:// address and an identity"
+            )
+        others = os.environ.get("NO_PROXY") or os.environ.get("no_proxy")  # the hub may need a proxy
+        direct = ",".join(filter(None, [others, urllib.parse.urlsplit(self.url).hostname]))
+        done = subprocess.run(
+            [_command(), "job", "submit", f"--job={file}", "--output=json", *self._options],
+            env={**os.environ, "NO_PROXY": direct, "no_proxy": direct},
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            encoding="utf-8",
+            errors="replace",
+        )
+        if done.returncode:
+            raise Error(_complaint(done.stderr) or f"`tributary job submit` ended with exit code {done.returncode}")
+        return json.loads(done.stdout)["job"]
 
     def pause(self, job):
         """Holds a job back."""
@@ -952,7 +995,7 @@ class _Simulation:
     def result(self):
         said, errors = ((self.scratch / name).read_text(errors="replace").strip() for name in ("said", "errors"))
         if not said.endswith("}"):
-            text = re.split(r"(?m)^tributary: ", errors)[-1].split("\nUsage:")[0]
+            text = _complaint(errors)
             if died := re.match(r"site (\S+) failed in round (\d+)", text):
                 how = next((status for status in self.statuses if status != -signal.SIGKILL), "-9: out of memory?")
                 raise TrainerError(
@@ -987,7 +1030,9 @@ class _Simulation:
             tensors = [{"name": name, "shape": shape} for name, shape in self.model.shapes.items()]
         else:
             describe = [_command(), "model", "show", f"--model={models}", "--output=json"]
-            tensors = json.loads(subprocess.run(describe, capture_output=True, check=True).stdout)["tensors"]
+            shown = json.loads(subprocess.run(describe, capture_output=True, check=True).stdout)
+            whole = "base" not in shown["summary"]  # else the frozen tensors are in the base model's file
+            tensors = [tensor for tensor in shown["tensors"] if whole or tensor["trainable"]]
         weights = (models / f"{summary['modelDigest']}.f32").read_bytes()
         run = Run(self.records, self.own, summary["modelDigest"], functools.partial(tuple, (weights, tensors)))
         run.summary, run.model = summary, self.model and self.model.holding(run.weights)
@@ -998,7 +1043,8 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
     """Runs a federation on this machine, and returns its `Run`.
 
     job      a dict or a YAML file (docs/jobs.md). With a trainer it has no `model`.
-    sites    how many; or each site's own data, as a list, or as a dict by name.
+    sites    how many; or each site's own data, as a list, or as a dict by name. For a directory of texts, None
+             makes a site of each file or folder.
     trainer  a class or an object with model, train and evaluate. Without one, `data` names a file.
     data     (x, y), or a torch Dataset. It is dealt to the sites.
     labels   what a partition by classes deals by. Default: the last part of the data.
@@ -1007,7 +1053,7 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
     """
     if not hasattr(os, "fork"):
         raise Error("simulate needs Linux or macOS: on Windows, use WSL")
-    options = {"partition": "iid", "threads": 1, **options}
+    options = {"partition": None if trainer is None else "iid", "threads": 1, **options}
     try:
         if sites is not None or trainer is not None:
             options["sites"] = len(sites) if isinstance(sites, (dict, list)) else operator.index(sites)
@@ -1053,4 +1099,6 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
         options["job"] = Path(scratch, "job")
         cohort = {"cohort": options["sites"]} if "sites" in options else {}
         options["job"].write_text(_job_text(job, block, name="simulation", rounds=10, round=cohort), encoding="utf-8")
+        if trainer is None and not isinstance(job, dict):
+            options["job"] = job  # model.from may name a directory beside it
         return simulation.run(options)
