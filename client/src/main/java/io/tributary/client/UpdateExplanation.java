@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.train.LocalPlan;
@@ -7,7 +8,6 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
-import io.tributary.common.config.Formerly;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
@@ -93,7 +93,7 @@ public record UpdateExplanation(
     long stepsPerRound,
     String stepsOrigin,
     List<String> metrics,
-    @Formerly("evaluation-bytes") long evaluationExamples,
+    @JsonAlias("evaluation-bytes") long evaluationExamples,
     List<Message> messages,
     List<String> staysHome,
     List<String> privacy,

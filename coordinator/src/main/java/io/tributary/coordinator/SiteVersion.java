@@ -2,7 +2,7 @@ package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.upgrade.TaskJobs;
+import io.tributary.common.job.TaskJobs;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
 import java.util.List;

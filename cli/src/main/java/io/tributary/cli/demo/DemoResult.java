@@ -1,7 +1,7 @@
 package io.tributary.cli.demo;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.config.Formerly;
 
 /**
  * What the demo measured: the JSON object on the last line of {@code --output json}.
@@ -30,10 +30,10 @@ public record DemoResult(
     int sitesStarted,
     int sitesKilled,
     int sitesRejoined,
-    @Formerly("heldOutNatsPerByteInitial") double heldOutLossInitial,
-    @Formerly("heldOutNatsPerByteFinal") double heldOutLossFinal,
+    @JsonAlias("heldOutNatsPerByteInitial") double heldOutLossInitial,
+    @JsonAlias("heldOutNatsPerByteFinal") double heldOutLossFinal,
     String largestSite,
-    @Formerly("largestSiteAloneNatsPerByte") Double largestSiteAloneLoss,
+    @JsonAlias("largestSiteAloneNatsPerByte") Double largestSiteAloneLoss,
     String modelDigest,
     String modelDirectory,
     long bytesUp,

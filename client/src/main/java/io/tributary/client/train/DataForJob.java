@@ -1,10 +1,10 @@
 package io.tributary.client.train;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
-import io.tributary.common.config.Formerly;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -31,7 +31,7 @@ import java.util.TreeMap;
  */
 public record DataForJob(
     String job,
-    @Formerly("task") String objective,
+    @JsonAlias("task") String objective,
     Integer contextLength,
     Long trainingExamples,
     Long predictions,

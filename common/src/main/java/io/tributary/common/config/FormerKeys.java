@@ -1,10 +1,8 @@
 package io.tributary.common.config;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
@@ -12,24 +10,17 @@ import com.fasterxml.jackson.databind.util.NameTransformer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Makes a mapper honour {@link Formerly}. */
+/**
+ * Writes a renamed key under its {@link JsonAlias} too, for the scripts of the release that had
+ * that name. A file's record ({@link ReadAs}) has one spelling, because its digest depends on that.
+ */
 public final class FormerKeys extends SimpleModule {
   private static final long serialVersionUID = 1L;
 
   @Override
   public void setupModule(SetupContext context) {
-    context.appendAnnotationIntrospector(new Reading());
+
     context.addBeanSerializerModifier(new Writing());
-  }
-
-  private static final class Reading extends NopAnnotationIntrospector {
-    private static final long serialVersionUID = 1L;
-
-    @Override
-    public List<PropertyName> findPropertyAliases(Annotated member) {
-      Formerly old = member.getAnnotation(Formerly.class);
-      return old == null ? null : List.of(PropertyName.construct(old.value()));
-    }
   }
 
   private static final class Writing extends BeanSerializerModifier {
@@ -38,11 +29,16 @@ public final class FormerKeys extends SimpleModule {
     @Override
     public List<BeanPropertyWriter> changeProperties(
         SerializationConfig config, BeanDescription type, List<BeanPropertyWriter> keys) {
-      List<BeanPropertyWriter> all = new ArrayList<>(keys);
+      List<BeanPropertyWriter> all = new ArrayList<>();
       for (BeanPropertyWriter key : keys) {
-        Formerly old = key.getAnnotation(Formerly.class);
-        if (old != null) {
-          all.add(key.rename(new Renaming(key.getName(), old.value())));
+        // Side by side: Jackson makes a record as soon as it has every component, and then refuses
+        // more.
+        all.add(key);
+        JsonAlias old = key.getAnnotation(JsonAlias.class);
+        if (old != null && !type.getClassAnnotations().has(ReadAs.class)) {
+          for (String name : old.value()) {
+            all.add(key.rename(new Renaming(key.getName(), name)));
+          }
         }
       }
       return all;

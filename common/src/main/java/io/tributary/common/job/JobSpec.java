@@ -25,7 +25,6 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tensor.Layout;
-import io.tributary.common.upgrade.TaskJobs;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;

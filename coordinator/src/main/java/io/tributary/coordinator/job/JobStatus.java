@@ -1,7 +1,7 @@
 package io.tributary.coordinator.job;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.config.Formerly;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
@@ -32,7 +32,7 @@ import java.util.Optional;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobStatus(
-    @Formerly("run") String job,
+    @JsonAlias("run") String job,
     String state,
     String reason,
     int round,

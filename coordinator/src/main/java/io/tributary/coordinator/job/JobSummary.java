@@ -1,7 +1,7 @@
 package io.tributary.coordinator.job;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 
 /**
@@ -27,12 +27,12 @@ import io.tributary.common.job.Scores;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobSummary(
-    @Formerly("run") String job,
+    @JsonAlias("run") String job,
     String outcome,
     String reason,
     int rounds,
-    @Formerly("heldOutNatsPerByteInitial") Double heldOutLossInitial,
-    @Formerly("heldOutNatsPerByteFinal") Double heldOutLossFinal,
+    @JsonAlias("heldOutNatsPerByteInitial") Double heldOutLossInitial,
+    @JsonAlias("heldOutNatsPerByteFinal") Double heldOutLossFinal,
     String modelDigest,
     String modelDirectory,
     long bytesUp,

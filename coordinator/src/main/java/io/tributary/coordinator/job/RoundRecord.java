@@ -1,10 +1,10 @@
 package io.tributary.coordinator.job;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
-import io.tributary.common.upgrade.TaskJobs;
+import io.tributary.common.job.TaskJobs;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundRecord(
-    @Formerly("run") String job,
+    @JsonAlias("run") String job,
     int round,
     int attempt,
     String outcome,
@@ -167,9 +167,9 @@ public record RoundRecord(
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record HeldOut(
-      @Formerly("natsPerByte") Double loss,
-      @Formerly("natsTotal") double lossTotal,
-      @Formerly("byteCount") long exampleCount,
+      @JsonAlias("natsPerByte") Double loss,
+      @JsonAlias("natsTotal") double lossTotal,
+      @JsonAlias("byteCount") long exampleCount,
       String reason,
       List<SiteLoss> sites,
       Scores scores,
@@ -245,8 +245,8 @@ public record RoundRecord(
       String site,
       String state,
       String reason,
-      @Formerly("natsPerByte") Double loss,
-      @Formerly("byteCount") Long exampleCount,
+      @JsonAlias("natsPerByte") Double loss,
+      @JsonAlias("byteCount") Long exampleCount,
       Scores scores) {
     /** A loss alone. */
     public SiteLoss(String site, String state, String reason, Double loss, Long exampleCount) {

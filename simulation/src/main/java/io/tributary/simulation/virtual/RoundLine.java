@@ -1,7 +1,7 @@
 package io.tributary.simulation.virtual;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 import io.tributary.coordinator.job.RoundRecord;
 
@@ -35,7 +35,7 @@ public record RoundLine(
     int dropped,
     int late,
     int refused,
-    @Formerly("heldOutNatsPerByte") Double heldOutLoss,
+    @JsonAlias("heldOutNatsPerByte") Double heldOutLoss,
     long heldOutBytes,
     double virtualSeconds,
     Double wallSeconds,

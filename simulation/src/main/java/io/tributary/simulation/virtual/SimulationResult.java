@@ -1,7 +1,7 @@
 package io.tributary.simulation.virtual;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.config.Formerly;
 import io.tributary.common.job.Scores;
 import java.util.List;
 
@@ -46,8 +46,8 @@ public record SimulationResult(
     int cohort,
     int quorum,
     int workers,
-    @Formerly("initialNatsPerByte") Double initialLoss,
-    @Formerly("finalNatsPerByte") Double finalLoss,
+    @JsonAlias("initialNatsPerByte") Double initialLoss,
+    @JsonAlias("finalNatsPerByte") Double finalLoss,
     String modelDigest,
     long droppedSites,
     double wallSeconds,

@@ -1,4 +1,4 @@
-package io.tributary.common.upgrade;
+package io.tributary.common.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.JobSpec;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package io.tributary.common.upgrade;
+package io.tributary.common.job;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -6,8 +6,6 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
-import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.RoundRules;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -106,7 +104,8 @@ public final class TaskJobs {
    */
   public static ObjectNode withBothKeys(JobSpec job) {
     ObjectNode keys = ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job");
-    return keys.set(TASK, keys.get(OBJECTIVE));
+    keys.set(TASK, keys.get(OBJECTIVE));
+    return keys.set("update", keys.remove("update")); // keeps the keys sorted
   }
 
   /** The job for a site of that release: without what only the coordinator acts on. */

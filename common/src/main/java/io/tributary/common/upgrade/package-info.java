@@ -1,2 +1,0 @@
-/** What released versions wrote and said otherwise than this one: see docs/upgrading.md. */
-package io.tributary.common.upgrade;
