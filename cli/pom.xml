@@ -190,6 +190,17 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
+            <id>commit</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/src/main/assembly/commit</executable>
+              <outputFile>${project.build.outputDirectory}/io/tributary/cli/commit</outputFile>
+            </configuration>
+          </execution>
+          <execution>
             <id>wheel</id>
             <phase>package</phase>
             <goals>
