@@ -19,6 +19,7 @@
     <module>common</module>
     <module>certs</module>
     <module>training</module>
+    <module>compat-transformer</module>
     <module>client</module>
     <module>coordinator</module>
     <module>simulation</module>
@@ -45,7 +46,7 @@
     <logback.version>1.5.38</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- Two thirds of the compiler's time. The launcher of a checkout leaves it out by another harmless option. -->
-    <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF</javac.checks>
+    <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</javac.checks>
     <errorprone.version>2.42.0</errorprone.version>
     <nd4j.version>1.0.0-M2.1</nd4j.version>
     <javacpp.version>1.5.7</javacpp.version>
@@ -105,6 +106,11 @@
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-training</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-transformer</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -361,6 +367,22 @@
         <artifactId>jmh-core</artifactId>
         <version>${jmh.version}</version>
       </dependency>
+      <dependency>
+        <groupId>com.github.siom79.japicmp</groupId>
+        <artifactId>japicmp</artifactId>
+        <version>0.24.2</version>
+        <exclusions>
+          <!-- For its reports, which are not written. -->
+          <exclusion>
+            <groupId>jakarta.xml.bind</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.glassfish.jaxb</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -546,38 +568,21 @@
           <version>3.6.2</version>
         </plugin>
         <plugin>
-          <groupId>com.github.siom79.japicmp</groupId>
-          <artifactId>japicmp-maven-plugin</artifactId>
-          <version>0.24.2</version>
-          <configuration>
-            <!-- The last release's public packages: see docs/api.md. -->
-            <oldVersion>
-              <file>
-                <path>${maven.multiModuleProjectDirectory}/bom/baseline/${project.artifactId}.jar</path>
-              </file>
-            </oldVersion>
-            <newVersion>
-              <file>
-                <path>${project.build.directory}/${project.build.finalName}.jar</path>
-              </file>
-            </newVersion>
-            <parameter>
-              <accessModifier>public</accessModifier>
-              <onlyModified>true</onlyModified>
-              <ignoreMissingClasses>true</ignoreMissingClasses>
-              <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-              <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-            </parameter>
-            <skipHtmlReport>true</skipHtmlReport>
-            <skipXmlReport>true</skipXmlReport>
-          </configuration>
+          <!-- Types that only programs of that release need: docs/upgrading-java.md. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>build-helper-maven-plugin</artifactId>
+          <version>3.6.0</version>
           <executions>
             <execution>
-              <id>public-packages-stay-compatible</id>
-              <phase>verify</phase>
+              <id>old-names</id>
               <goals>
-                <goal>cmp</goal>
+                <goal>add-source</goal>
               </goals>
+              <configuration>
+                <sources>
+                  <source>src/main/b11c14c</source>
+                </sources>
+              </configuration>
             </execution>
           </executions>
         </plugin>
@@ -589,6 +594,7 @@
             <java>
               <includes>
                 <include>src/main/java/**/*.java</include>
+                <include>src/main/b11c14c/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
                 <include>src/jmh/java/**/*.java</include>
               </includes>

@@ -34,6 +34,11 @@
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
+        <artifactId>tributary-transformer</artifactId>
+        <version>0.1.0</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
         <artifactId>tributary-client</artifactId>
         <version>0.1.0</version>
       </dependency>

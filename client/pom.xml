@@ -20,6 +20,11 @@
       <artifactId>tributary-training</artifactId>
     </dependency>
     <dependency>
+      <!-- Programs of release b11c14c get it through this artefact. -->
+      <groupId>io.tributary</groupId>
+      <artifactId>tributary-transformer</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
     </dependency>
@@ -86,8 +91,8 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>com.github.siom79.japicmp</groupId>
-        <artifactId>japicmp-maven-plugin</artifactId>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>

@@ -104,16 +104,8 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>com.github.siom79.japicmp</groupId>
-        <artifactId>japicmp-maven-plugin</artifactId>
-        <configuration>
-          <parameter>
-            <excludes>
-              <!-- No public package, so not in the baseline: its states would count as changed. -->
-              <exclude>io.tributary.coordinator.round</exclude>
-            </excludes>
-          </parameter>
-        </configuration>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>

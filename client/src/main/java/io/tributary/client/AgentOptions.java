@@ -2,9 +2,14 @@ package io.tributary.client;
 
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.receipts.CertifiedVerifier;
+import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.wire.WireLimits;
+import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.util.Objects;
 
 /**
  * How a {@link ClientAgent} runs, apart from its site's configuration: what the command line
@@ -14,8 +19,11 @@ import java.time.Clock;
  * @param trainers opens what trains
  * @param limits bounds of the wire
  * @param clock time of certificates, waits and intervals
+ * @param jitterSeed of the waits before reconnecting; the site's name is mixed in
  * @param cancelBoundMillis how long cancelled training may go on
  * @param sessionBounds how long the agent waits for the coordinator
+ * @param software how the agent names itself to the coordinator
+ * @param verifiers opens what checks the coordinator's signatures
  * @param crash hears of every crash moment
  */
 public record AgentOptions(
@@ -23,8 +31,11 @@ public record AgentOptions(
     TrainerFactory trainers,
     WireLimits limits,
     Clock clock,
+    long jitterSeed,
     long cancelBoundMillis,
     SessionBounds sessionBounds,
+    String software,
+    VerifierFactory verifiers,
     CrashPoint crash) {
 
   /** Opens what trains at a site. */
@@ -38,11 +49,43 @@ public record AgentOptions(
     LocalTrainer open(SiteConfig config);
   }
 
+  /** Opens what checks signed statements against a federation's root. */
+  @FunctionalInterface
+  public interface VerifierFactory {
+    StatementVerifier of(X509Certificate root);
+  }
+
+  private static final String SOFTWARE =
+      "tributary-client/"
+          + Objects.requireNonNullElse(
+              AgentOptions.class.getPackage().getImplementationVersion(), "development");
   private static final long CANCEL_BOUND_MILLIS = 30_000;
 
   /** Checks the bound. */
   public AgentOptions {
     Checks.range("cancelBoundMillis", cancelBoundMillis, 1, Long.MAX_VALUE);
+  }
+
+  /** With the usual jitter, name and verifier. */
+  public AgentOptions(
+      boolean untilDone,
+      TrainerFactory trainers,
+      WireLimits limits,
+      Clock clock,
+      long cancelBoundMillis,
+      SessionBounds sessionBounds,
+      CrashPoint crash) {
+    this(
+        untilDone,
+        trainers,
+        limits,
+        clock,
+        0,
+        cancelBoundMillis,
+        sessionBounds,
+        SOFTWARE,
+        CertifiedVerifier::new,
+        crash);
   }
 
   /** In service for ever, training what the site's file names. */
@@ -64,6 +107,54 @@ public record AgentOptions(
 
   /** The same, ending with the job or not. */
   public AgentOptions untilDone(boolean ends) {
-    return new AgentOptions(ends, trainers, limits, clock, cancelBoundMillis, sessionBounds, crash);
+    return Kinds.with(this, "until-done", ends);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public AgentOptions withLimits(WireLimits other) {
+    return Kinds.with(this, "limits", other);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public AgentOptions withCancelBoundMillis(long other) {
+    return Kinds.with(this, "cancel-bound-millis", other);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public AgentOptions withSessionBounds(SessionBounds other) {
+    return Kinds.with(this, "session-bounds", other);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public AgentOptions withVerifiers(VerifierFactory other) {
+    return Kinds.with(this, "verifiers", other);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public AgentOptions withCrashPoint(CrashPoint other) {
+    return Kinds.with(this, "crash", other);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public AgentOptions withClock(Clock other) {
+    return Kinds.with(this, "clock", other);
   }
 }

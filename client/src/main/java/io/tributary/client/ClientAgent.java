@@ -10,7 +10,6 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.page.PageServer;
-import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.store.Sha256;
@@ -27,7 +26,6 @@ import io.tributary.common.wire.v1.CertificateAnswer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -52,12 +50,8 @@ public final class ClientAgent implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClientAgent.class);
 
   /** What coordinators are told of this program. */
-  private static final String SOFTWARE =
-      "tributary-client/"
-          + Objects.requireNonNullElse(
-              ClientAgent.class.getPackage().getImplementationVersion(), "development");
-
   private final Route route;
+
   private final Audit audit;
   private final SiteName site;
   private final SiteCertificate certificate;
@@ -108,7 +102,7 @@ public final class ClientAgent implements AutoCloseable {
                   options.limits(),
                   options.sessionBounds(),
                   options.untilDone(),
-                  0,
+                  options.jitterSeed(),
                   config.privacy()),
               trainer,
               home.home(),
@@ -118,7 +112,7 @@ public final class ClientAgent implements AutoCloseable {
                   this::dial,
                   runner,
                   options.clock(),
-                  new CertifiedVerifier(identity.root()),
+                  options.verifiers().of(identity.root()),
                   options.crash(),
                   Optional.of(
                       ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))),
@@ -227,6 +221,11 @@ public final class ClientAgent implements AutoCloseable {
     return core.ending();
   }
 
+  /** Closes the agent when the JVM shuts down. */
+  public void closeAtShutdown() {
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "site-agent-shutdown"));
+  }
+
   /**
    * Stops, in order and within a bound: gives the work at hand up, takes leave of the coordinator,
    * ends all threads, leaves the home. An update that waits to be sent stays in the outbox.
@@ -310,7 +309,7 @@ public final class ClientAgent implements AutoCloseable {
             certificate.context(),
             options.limits(),
             site,
-            SOFTWARE,
+            options.software(),
             homeId,
             new AuditedWire(audit, site, true, listener));
     var unusedNote =

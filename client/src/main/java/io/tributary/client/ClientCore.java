@@ -249,6 +249,11 @@ public final class ClientCore {
     }
   }
 
+  /** Whether a crash point has killed the core. */
+  boolean isDead() {
+    return dead;
+  }
+
   /** Passes a crash moment on, on any thread; one that throws is the death of the core. */
   private void reached(CrashMoment moment) {
     try {

@@ -103,6 +103,14 @@ public record SiteConfig(
     public Coordinator withoutPassword() {
       return new Coordinator(host, port, proxy == null ? null : Route.withoutPassword(proxy));
     }
+
+    /**
+     * @deprecated Kept for release b11c14c. Use the canonical constructor.
+     */
+    @Deprecated
+    public Coordinator(String host, Integer port) {
+      this(host, port, null);
+    }
   }
 
   /**
@@ -136,6 +144,14 @@ public record SiteConfig(
       required("tls.certificate", certificate);
       required("tls.key", key);
       required("tls.ca", ca);
+    }
+
+    /**
+     * @deprecated Kept for release b11c14c. Use the canonical constructor.
+     */
+    @Deprecated
+    public Tls(String certificate, String key, String ca) {
+      this(certificate, key, ca, null);
     }
   }
 
@@ -287,5 +303,34 @@ public record SiteConfig(
     if (value == null || (value instanceof String text && text.isBlank())) {
       throw new IllegalArgumentException(key + " is missing: the site's file must state it");
     }
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public SiteConfig(
+      Coordinator coordinator,
+      Tls tls,
+      String home,
+      DataSource data,
+      SitePolicy policy,
+      ReconnectBounds reconnect) {
+    this(coordinator, tls, home, data, policy, reconnect, null);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public SiteConfig(
+      Coordinator coordinator,
+      Tls tls,
+      String home,
+      DataSource data,
+      SitePolicy policy,
+      ReconnectBounds reconnect,
+      SiteTraining training) {
+    this(coordinator, tls, home, data, policy, reconnect, training, null, null);
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
@@ -76,5 +77,14 @@ public record SiteTraining(Integer steps, Integer threads) {
             ? "the job; training.steps of this site could say %s to %s"
             : "training.steps of this site, within %s to %s";
     return who.formatted(range.least(), range.most());
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  @JsonCreator(mode = JsonCreator.Mode.DISABLED) // or "training: 5" would be read
+  public SiteTraining(Integer steps) {
+    this(steps, null);
   }
 }

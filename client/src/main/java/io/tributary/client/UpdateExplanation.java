@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.config.Kinds;
@@ -158,25 +159,36 @@ public record UpdateExplanation(
    * @throws UserErrorException if a file is not usable, or this site cannot serve the job at all
    */
   public static UpdateExplanation of(SiteConfig config, JobSpec job) {
-    try (LocalTrainer trainer = SiteTrainers.open(config)) {
-      TlsMaterial identity = config.tls().load(Clock.systemUTC());
-      SiteName name = identity.site();
-      if (job.asksStatistics()) {
-        return Kinds.with(
-            of(name, config.policy(), config.training(), trainer, job, WireLimits.DEFAULT),
-            "statistics",
-            SiteTrainers.statistics(config).answer(job, false, () -> {}));
-      }
-      return Kinds.with(
-          job.protectsRecords() || config.privacy() != null
-              ? ofPrivate(name, config, trainer, job)
-              : of(name, config.policy(), config.training(), trainer, job, WireLimits.DEFAULT),
-          "masks",
-          masks(identity, config.policy(), job));
+    return of(config, job, AgentOptions.standard());
+  }
+
+  /** The same for a site that runs with these options, such as a trainer of its own. */
+  public static UpdateExplanation of(SiteConfig config, JobSpec job, AgentOptions options) {
+    try (LocalTrainer trainer = options.trainers().open(config)) {
+      return of(config, trainer, job, options.limits(), options.clock());
     } catch (TaskRefusedException e) {
       throw new UserErrorException(
           UserErrorException.Kind.REFUSED, "this site would refuse the job: " + e.getMessage(), e);
     }
+  }
+
+  /** The same with a trainer that is open, and stays so. */
+  public static UpdateExplanation of(
+      SiteConfig config, LocalTrainer trainer, JobSpec job, WireLimits limits, Clock clock) {
+    TlsMaterial identity = config.tls().load(clock);
+    SiteName name = identity.site();
+    if (job.asksStatistics()) {
+      return Kinds.with(
+          of(name, config.policy(), config.training(), trainer, job, limits),
+          "statistics",
+          SiteTrainers.statistics(config).answer(job, false, () -> {}));
+    }
+    return Kinds.with(
+        job.protectsRecords() || config.privacy() != null
+            ? ofPrivate(name, config, trainer, job, limits)
+            : of(name, config.policy(), config.training(), trainer, job, limits),
+        "masks",
+        masks(identity, config.policy(), job));
   }
 
   private static List<String> masks(TlsMaterial identity, SitePolicy policy, JobSpec job) {
@@ -226,7 +238,7 @@ public record UpdateExplanation(
   }
 
   private static UpdateExplanation ofPrivate(
-      SiteName site, SiteConfig config, LocalTrainer trainer, JobSpec job) {
+      SiteName site, SiteConfig config, LocalTrainer trainer, JobSpec job, WireLimits limits) {
     PrivacyAccount account = PrivacyAccount.read(config);
     String refusal =
         TaskAdmission.checkPrivate(job, config.policy(), config.training(), trainer, account)
@@ -240,7 +252,7 @@ public record UpdateExplanation(
           job,
           config.policy(),
           config.training(),
-          new UpdateTerms(terms, WireLimits.DEFAULT),
+          new UpdateTerms(terms, limits),
           refusal,
           account.explain(terms));
     } catch (UserErrorException e) {
@@ -421,5 +433,60 @@ public record UpdateExplanation(
 
   private static void line(StringBuilder out, String format, Object... values) {
     out.append(String.format(Locale.ROOT, format, values)).append('\n');
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public UpdateExplanation(
+      String site,
+      String job,
+      String refusal,
+      List<Tensor> tensors,
+      long updateBytes,
+      int chunkBytes,
+      long chunks,
+      List<String> transformations,
+      long exampleCount,
+      long weight,
+      long stepsPerRound,
+      String stepsOrigin,
+      List<String> metrics,
+      long evaluationBytes,
+      List<Message> messages,
+      List<String> staysHome) {
+    this(
+        site,
+        job,
+        refusal,
+        tensors,
+        updateBytes,
+        new Float32Encoding().describe(),
+        chunkBytes,
+        chunks,
+        transformations,
+        exampleCount,
+        weight,
+        stepsPerRound,
+        stepsOrigin,
+        metrics,
+        evaluationBytes,
+        messages,
+        staysHome,
+        null,
+        List.of(),
+        List.of(),
+        null,
+        null,
+        null);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use {@link #evaluationExamples()}.
+   */
+  @Deprecated
+  public long evaluationBytes() {
+    return evaluationExamples;
   }
 }

@@ -22,13 +22,15 @@ import java.util.concurrent.CompletableFuture;
  *                   paused ◄──────────────────┘ stopped ◄── stop, from any state before the end
  * </pre>
  */
-public interface Jobs {
+@SuppressWarnings("deprecation") // programs of release b11c14c hold it as a JobDesk
+public interface Jobs extends JobDesk {
   /**
    * Submits a job; it runs as soon as a slot is free.
    *
    * @return the job once it is durable; fails REFUSED when the name is taken or too many jobs wait,
    *     FAILED when the job does not fit this machine
    */
+  @Override
   CompletableFuture<JobView> submit(JobSpec job);
 
   /**
@@ -37,18 +39,23 @@ public interface Jobs {
    *
    * @return fails REFUSED when another job has the name, or the job has ended
    */
+  @Override
   CompletableFuture<JobView> submitOrGoOn(JobSpec job);
 
   /** The newest jobs, at most 1,000, oldest first. */
+  @Override
   CompletableFuture<List<JobView>> list();
 
   /** One job; fails when there is none of that name. */
+  @Override
   CompletableFuture<JobDetails> show(String name);
 
   /** What one job is, as it was submitted; fails when there is none of that name. */
+  @Override
   CompletableFuture<JobSpec> spec(String name);
 
   /** The running job that was taken up first, or else the newest one; fails when there is none. */
+  @Override
   CompletableFuture<JobStatus> status();
 
   /**
@@ -56,14 +63,18 @@ public interface Jobs {
    *
    * @return the job once it is paused, which waits for a model that is being folded
    */
+  @Override
   CompletableFuture<JobView> pause(String name);
 
   /** Lets a paused job go on when a slot is free. */
+  @Override
   CompletableFuture<JobView> resume(String name);
 
   /** Ends a job for good; its newest model stays. */
+  @Override
   CompletableFuture<JobView> stop(String name);
 
   /** Completes when a job of this process has ended, with what is printed of it. */
+  @Override
   CompletableFuture<JobSummary> ended(String name);
 }

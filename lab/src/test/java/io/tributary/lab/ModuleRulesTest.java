@@ -30,22 +30,31 @@ class ModuleRulesTest {
   private static final Map<String, List<String>> SHIPPED =
       new TreeMap<>(
           Map.of(
-              "common", List.of(),
-              "certs", List.of("common"),
-              "training", List.of("common"),
-              "client", List.of("common", "training"),
-              "coordinator", List.of("common", "certs"),
-              "simulation", List.of("common", "certs", "training", "client", "coordinator"),
-              "examples", List.of("common", "certs", "training", "client", "coordinator"),
+              "common",
+              List.of(),
+              "certs",
+              List.of("common"),
+              "training",
+              List.of("common"),
+              "transformer",
+              List.of("common", "training"), // the names of release b11c14c
+              "client",
+              List.of("common", "training", "transformer"),
+              "coordinator",
+              List.of("common", "certs"),
+              "simulation",
+              List.of("common", "certs", "training", "client", "coordinator"),
+              "examples",
+              List.of("common", "certs", "training", "client", "coordinator"),
               "cli",
-                  List.of(
-                      "common",
-                      "certs",
-                      "training",
-                      "client",
-                      "coordinator",
-                      "simulation",
-                      "examples")));
+              List.of(
+                  "common",
+                  "certs",
+                  "training",
+                  "client",
+                  "coordinator",
+                  "simulation",
+                  "examples")));
 
   private static JavaClasses classes;
 

@@ -120,4 +120,12 @@ public final class TextDataset {
     return String.format(
         Locale.ROOT, "%s (%,d bytes in %,d texts)", source, bytes.length, texts.size());
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Keep the path that you read it from.
+   */
+  @Deprecated
+  public Path source() {
+    return source;
+  }
 }

@@ -107,4 +107,12 @@ public record DataForJob(
   public DataForJob refusedFor(String objection) {
     return Kinds.with(this, "refusal", objection);
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use {@link #objective()}.
+   */
+  @Deprecated
+  public String task() {
+    return objective;
+  }
 }

@@ -23,4 +23,20 @@ public record LocalEvaluation(
   public LocalEvaluation(double lossTotal, long exampleCount) {
     this(lossTotal, exampleCount, AnswerSums.NONE);
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use {@link #lossTotal()}.
+   */
+  @Deprecated
+  public double natsTotal() {
+    return lossTotal;
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use {@link #exampleCount()}.
+   */
+  @Deprecated
+  public long byteCount() {
+    return exampleCount;
+  }
 }

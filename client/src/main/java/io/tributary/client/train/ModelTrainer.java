@@ -482,4 +482,20 @@ public final class ModelTrainer implements LocalTrainer {
       engine.close();
     }
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use {@code watching} with an engine.
+   */
+  @Deprecated
+  public static ModelTrainer watching(DataSource source, Path tokenizer) {
+    return watching(source, tokenizer, new TrainingEngine(), true);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use {@code watching} with an engine.
+   */
+  @Deprecated
+  public static ModelTrainer sharing(ModelWork work, DataSource source, Path tokenizer) {
+    return watching(source, tokenizer, work.engine, false);
+  }
 }

@@ -193,4 +193,20 @@ public record DataRules(
                 + " %s")
             .formatted(key, value, objective, users));
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use a constructor.
+   */
+  @Deprecated
+  public static DataRules holdingOut(double share) {
+    return new DataRules(share, null, null);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use a constructor.
+   */
+  @Deprecated
+  public static DataRules ofClasses(List<String> classes) {
+    return new DataRules(null, null, classes);
+  }
 }

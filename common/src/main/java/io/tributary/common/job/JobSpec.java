@@ -517,4 +517,88 @@ public record JobSpec(
   public boolean asksStatistics() {
     return objective == Objective.STATISTICS;
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Task task,
+      ModelSpec model,
+      DataRules data,
+      io.tributary.common.job.LocalTraining local,
+      RoundRules round,
+      io.tributary.common.job.UpdateRules update) {
+    this(name, seed, rounds, task, model, data, local, round, update, null, null);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Task task,
+      ModelSpec model,
+      DataRules data,
+      io.tributary.common.job.LocalTraining local,
+      RoundRules round,
+      io.tributary.common.job.UpdateRules update,
+      io.tributary.common.job.AggregationRules aggregation,
+      io.tributary.common.job.ServerRules server) {
+    this(
+        name,
+        seed,
+        rounds,
+        OldRules.as(Objective.class, task),
+        model,
+        data,
+        local == null ? null : local.current(),
+        round,
+        update == null ? null : update.current(),
+        aggregation == null ? AggregationRules.UNBOUNDED : aggregation.current(),
+        server == null ? null : server.current(),
+        null,
+        null,
+        null,
+        null,
+        null);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use {@link #objective()}.
+   */
+  @Deprecated
+  public Task task() {
+    return Task.nearest(objective);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the records of {@code common.algorithm}.
+   */
+  @Deprecated
+  public JobSpec withLocal(io.tributary.common.job.LocalTraining other) {
+    return withLocal(other == null ? null : other.current());
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the records of {@code common.algorithm}.
+   */
+  @Deprecated
+  public JobSpec withAggregation(io.tributary.common.job.AggregationRules other) {
+    return withAggregation(other == null ? AggregationRules.UNBOUNDED : other.current());
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the records of {@code common.algorithm}.
+   */
+  @Deprecated
+  public JobSpec withServer(io.tributary.common.job.ServerRules other) {
+    return withServer(other == null ? null : other.current());
+  }
 }

@@ -410,4 +410,61 @@ public record ModelSpec(
     }
     return config;
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public ModelSpec(
+      String preset,
+      Integer vocabularySize,
+      Integer width,
+      Integer layers,
+      Integer heads,
+      Integer feedForwardWidth,
+      Integer contextLength,
+      Stack stack,
+      PositionRules position,
+      AttentionRules attention,
+      NormRules norm,
+      FeedForwardRules feedForward,
+      HeadRules head,
+      Boolean biases,
+      TuningRules tuning,
+      String tokenizer,
+      Recurrent recurrent,
+      ExternalConfig external,
+      String initialWeights) {
+    this(
+        preset,
+        vocabularySize,
+        width,
+        layers,
+        heads,
+        feedForwardWidth,
+        contextLength,
+        stack,
+        position,
+        attention,
+        norm,
+        feedForward,
+        head,
+        biases,
+        tuning,
+        tokenizer,
+        recurrent,
+        external,
+        initialWeights,
+        null,
+        null,
+        null);
+  }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use a constructor.
+   */
+  @Deprecated
+  public static ModelSpec ofPreset(String preset) {
+    return new ModelSpec(preset, null, null, null, null, null, null);
+  }
 }

@@ -126,4 +126,19 @@ public record ModelDescription(
                 ? " reads tables, not texts: `tributary predict` uses it"
                 : " is an external network: only the programs of its sites can compute it"));
   }
+
+  /**
+   * @deprecated Kept for release b11c14c. Use the canonical constructor.
+   */
+  @Deprecated
+  public ModelDescription(
+      int formatVersion,
+      String run,
+      int round,
+      String digest,
+      TransformerConfig model,
+      RecurrentConfig recurrent,
+      ExternalConfig external) {
+    this(formatVersion, run, round, digest, model, recurrent, external, null, null, null);
+  }
 }
