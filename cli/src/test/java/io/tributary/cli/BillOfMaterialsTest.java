@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class BillOfMaterialsTest {
   private static final Path ROOT = Path.of("..");
   private static final List<String> LIBRARIES =
-      List.of("common", "certs", "training", "client", "coordinator", "simulation");
+      List.of("common", "certs", "training", "transformer", "client", "coordinator", "simulation");
 
   @Test
   void listsEveryLibraryInThisVersion() throws IOException {
@@ -37,12 +37,24 @@ class BillOfMaterialsTest {
   }
 
   @Test
-  void everyLibraryWithPublicPackagesHasABaseline() throws IOException {
-    for (String library : LIBRARIES) {
-      boolean compared =
-          Files.readString(ROOT.resolve(library).resolve("pom.xml")).contains("japicmp");
-      Path baseline = ROOT.resolve("bom/baseline/tributary-" + library + ".jar");
-      assertThat(Files.exists(baseline)).as(library).isEqualTo(compared);
-    }
+  void theNextBaselineHasThePackagesThatTheManualPromises() throws IOException {
+    List<String> promised =
+        Files.readString(ROOT.resolve("docs/api.md"))
+            .lines()
+            .dropWhile(line -> !line.startsWith("| module | public packages"))
+            .takeWhile(line -> line.startsWith("|"))
+            .skip(2)
+            .map(BillOfMaterialsTest::lastNames)
+            .toList();
+    assertThat(
+            Files.readAllLines(ROOT.resolve("bom/public-packages")).stream()
+                .filter(line -> !line.startsWith("#"))
+                .map(BillOfMaterialsTest::lastNames))
+        .containsExactlyElementsOf(promised);
+  }
+
+  /** The manual leaves out what a name shares with the one before it. */
+  private static String lastNames(String line) {
+    return line.replaceAll("\\w*\\.", "").replaceAll("\\W+", " ").strip();
   }
 }
