@@ -23,6 +23,7 @@ import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.ledger.MemoryLedger;
 import java.net.InetSocketAddress;
@@ -300,7 +301,7 @@ class SiteAdmissionTest {
   }
 
   @Test
-  void aPrivateJobDoesNotSeeAClientWithoutTheCapability() {
+  void aPrivateJobLeavesOutAClientWithoutTheCapabilityUntilItUpgrades() {
     now(
         core.jobs()
             .submit(
@@ -309,8 +310,20 @@ class SiteAdmissionTest {
                         + " local: {learning-rate: 1, steps: 1}, privacy: {protect: record,"
                         + " epsilon: 1, delta: 1.0e-5}}")));
     open(core.admit(new Caller(NORTH, HERE, "10.0.0.2:9", List.of(Caller.MASKED_SUMS))));
-    assertThat(now(core.jobs().status()).sites()).isEmpty();
+    assertThat(now(core.jobs().status()).sites())
+        .containsExactly(
+            new JobStatus.Site(
+                "north",
+                true,
+                "idle",
+                null,
+                null,
+                "its client lacks private-records/1: this site must upgrade Tributary",
+                0));
     open(hello(HERE));
-    assertThat(now(core.jobs().status()).sites()).hasSize(1);
+    assertThat(now(core.jobs().status()).sites())
+        .singleElement()
+        .extracting(JobStatus.Site::reason)
+        .isNull();
   }
 }

@@ -161,6 +161,8 @@ class JobChoicesTest {
             TuningRules.Kind.class)) {
       all.addAll(List.of(choices.getEnumConstants()));
     }
+    // It comes with model.from alone: ModelFromTest.
+    all.remove(HeadRules.Pooling.FAMILY);
     assertThat(CHOICES.stream().map(Choice::chosen)).containsExactlyInAnyOrderElementsOf(all);
   }
 

@@ -128,7 +128,10 @@ public final class CoordinatorHome implements AutoCloseable {
               + version
               + ", but this is a coordinator of layout version "
               + LAYOUT_VERSION
-              + ": use the newer program that wrote it. Nothing was changed");
+              + ": use the newer program that wrote it. Only if none ever did, "
+              + layout
+              + " is wrong: "
+              + MAKE_ANEW);
     }
   }
 

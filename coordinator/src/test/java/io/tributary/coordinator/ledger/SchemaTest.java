@@ -27,7 +27,7 @@ class SchemaTest {
       assertThat(ledger.jobs()).hasSize(1);
     }
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(3);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(4);
       assertThat(Schema.query(connection, "SELECT name FROM pets")).containsExactly("x");
     }
     SqliteLedger.open(file(), then(ADD), LedgerFile.MAX_PAGES).close();
@@ -46,19 +46,19 @@ class SchemaTest {
   }
 
   @Test
-  void refusesToReadAnOlderLedgerThatOnlyTheCoordinatorMayUpgrade() {
+  void readsAnOlderLedgerWithoutUpgradingIt() throws SQLException {
     fill();
-    assertThatThrownBy(() -> new LedgerFile(file(), then(ADD)).openForReading())
-        .isInstanceOf(UserErrorException.class)
-        .hasMessageContainingAll("schema version 2", "start the coordinator once");
+    try (Connection connection = new LedgerFile(file(), then(ADD)).openForReading()) {
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(3);
+    }
   }
 
   @Test
   void knowsItsOwnShapeToTheLetter() throws SQLException {
     fill();
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.CURRENT.hasShape(connection, 2)).isTrue();
-      assertThat(then(ADD).hasShape(connection, 3)).isFalse();
+      assertThat(Schema.CURRENT.hasShape(connection, 3)).isTrue();
+      assertThat(then(ADD).hasShape(connection, 4)).isFalse();
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -91,7 +92,11 @@ class CoordinatorHomeTest {
           .as("bit " + bit)
           .isInstanceOf(UserErrorException.class)
           .hasMessageContainingAll(
-              layout + " is damaged", "delete this one file and start again: it is made anew")
+              layout
+                  + (new String(damaged, StandardCharsets.UTF_8).matches("(?s).*:[3-9]}.*")
+                      ? " is wrong"
+                      : " is damaged"),
+              "delete this one file and start again: it is made anew")
           .hasMessageNotContaining("choose another");
     }
     Files.delete(layout);

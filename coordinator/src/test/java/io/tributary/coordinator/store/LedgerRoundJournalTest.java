@@ -61,7 +61,10 @@ class LedgerRoundJournalTest {
     journal.accept(record(2, "why"));
     assertCopyIsTheLedger(2);
     assertThat(Files.readAllLines(file()))
-        .allMatch(line -> line.startsWith("{\"job\":\"sample\",\"round\":") && line.endsWith("}"))
+        .allMatch(
+            line ->
+                line.startsWith("{\"job\":\"sample\",\"run\":\"sample\",\"round\":")
+                    && line.endsWith("}"))
         .noneMatch(line -> line.contains("null"));
   }
 

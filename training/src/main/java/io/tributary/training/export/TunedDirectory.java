@@ -93,7 +93,7 @@ record TunedDirectory(
       }
     }
     if (asAdapter) { // with these, transformers and sentence-transformers would look for whole
-                     // weights here
+      // weights here
       files
           .keySet()
           .removeIf(

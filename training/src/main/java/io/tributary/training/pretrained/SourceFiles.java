@@ -19,7 +19,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -66,7 +65,7 @@ final class SourceFiles {
   private record Slice(Path file, long start, long bytes) {}
 
   private final Path place;
-  private final SortedMap<String, Slice> slices = new TreeMap<>();
+  private final Map<String, Slice> slices = new TreeMap<>();
   private byte[] madeTokenizer; // where the source has only a vocabulary
 
   private SourceFiles(Path place) {
@@ -159,7 +158,7 @@ final class SourceFiles {
    */
   long pack(OutputStream to) throws IOException {
     byte[] tokenizer = read(TOKENIZER);
-    SortedMap<String, Slice> all = new TreeMap<>(slices);
+    Map<String, Slice> all = new TreeMap<>(slices);
     all.put(TOKENIZER, new Slice(place, 0, tokenizer.length));
     DataOutputStream header = new DataOutputStream(to);
     header.write(MAGIC);
