@@ -12,6 +12,7 @@ data:
 local:
   optimizer: adamw
   learning-rate: 0.002
+  final-learning-rate: 0.0005
   gradient-clipping-norm: 1.0
   batch-size: 2
   steps: 6

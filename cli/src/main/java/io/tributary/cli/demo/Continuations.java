@@ -17,11 +17,15 @@ import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** One prompt, continued greedily by a job's first weights and by its last. */
 record Continuations(String before, String after) {
   private static final SamplingSettings GREEDY = new SamplingSettings(0, 1, 1, 1.3, 0);
-  private static final int TOKENS = 40;
+  private static final int TOKENS = 28;
+
+  /** A penalty on tokens does not keep a model of bytes from looping. */
+  private static final Pattern LOOP = Pattern.compile("(?s)(.+?)\\1{2,}.*");
 
   /** Reads a finished model; its first weights follow from the job's seed. */
   static Continuations of(Path models, long seed, String prompt) {
@@ -49,6 +53,6 @@ record Continuations(String before, String after) {
                 GenerationSettings.of(GREEDY, TOKENS),
                 TextGenerator.Listener.none());
     // Untrained weights write any byte, also those that steer a terminal.
-    return OneLine.ofEach(generation.texts().get(0).text());
+    return OneLine.ofEach(LOOP.matcher(generation.texts().get(0).text()).replaceFirst("$1"));
   }
 }

@@ -73,8 +73,12 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
     LiveLine.finish();
     say(
         "%nBefore%s:%n%s",
-        plan.pretrained() ? "" : " (random weights)", (PROMPT + texts.before()).indent(2));
-    say("After:%n%s", (PROMPT + texts.after()).indent(2));
+        plan.pretrained() ? "" : " (random weights)", (PROMPT + texts.before() + " ...").indent(2));
+    say("After:%n%s", (PROMPT + texts.after() + " ...").indent(2));
+    if (!plan.pretrained()) {
+      say(
+          "A minute from scratch teaches only the commonest words. Each text is cut where it begins to loop.%n");
+    }
     sayNext(job, summary, home);
     sayOwnTexts();
     return new FineTuningResult(
