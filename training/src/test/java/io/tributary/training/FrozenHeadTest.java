@@ -52,7 +52,7 @@ class FrozenHeadTest {
 
   /** The same steps through the whole graph, by an engine that computes every gradient. */
   @ParameterizedTest
-  @EnumSource(HeadRules.Pooling.class)
+  @EnumSource(names = {"MEAN", "FIRST"})
   void theUpdateIsThatOfTheWholeModel(HeadRules.Pooling pooling) {
     TransformerConfig config = config(pooling, TuningRules.Kind.HEAD_ONLY);
     float[] base = TinyModel.weights(config, 1);

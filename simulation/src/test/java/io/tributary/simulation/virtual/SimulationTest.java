@@ -78,7 +78,9 @@ class SimulationTest {
     assertThat(result.lines()).extracting(RoundLine::folded).containsExactly(0, 4, 4);
     List<String> rows = Files.readAllLines(directory.resolve("out").resolve("rounds.csv"));
     assertThat(rows).hasSize(4);
-    assertThat(rows.get(3)).startsWith("2,1,committed,4,4,0,0,0,").endsWith(result.modelDigest());
+    assertThat(rows.get(3))
+        .startsWith("2,1,committed,4,4,0,0,0,")
+        .endsWith(result.modelDigest() + "," + result.finalLoss());
     assertThat(Files.readAllLines(directory.resolve("out").resolve("rounds.jsonl"))).hasSize(3);
   }
 

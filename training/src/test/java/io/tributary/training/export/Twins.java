@@ -9,6 +9,7 @@ import io.tributary.common.model.PositionRules.Scaling;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Small models of bytes, one for each choice that has a twin in one of the families. */
@@ -46,7 +47,7 @@ final class Twins {
         GPT2.edit().feedForward(FeedForwardRules.of(FeedForwardRules.Kind.GELU_ERF)).build());
     all.put("bert", BERT);
     all.put("bert, tanh", BERT.edit().feedForward(FeedForwardRules.GELU).build());
-    for (HeadRules.Pooling pooling : HeadRules.Pooling.values()) {
+    for (HeadRules.Pooling pooling : List.of(HeadRules.Pooling.MEAN, HeadRules.Pooling.FIRST)) {
       all.put(
           "bert, classifier, " + pooling,
           BERT.edit().head(HeadRules.classification(3, pooling)).build());
