@@ -227,6 +227,9 @@ final class JobTexts {
                       .toList()));
           if (check.refusal() != null) {
             out.println("    " + check.refusal());
+          } else if (check.usableRows() == null) {
+            out.println(
+                "    it has not counted its data; a site of the release b11c14c cannot check it at all");
           }
           if (!check.otherUnits().isEmpty()) {
             out.println(

@@ -272,17 +272,18 @@ final class PredictCommand extends Verb {
       write(
           table,
           cells -> {
-            double[] values =
-                classifier.logits(
-                    columns.stream()
-                        .map(at -> cells[at])
-                        .filter(part -> !part.isBlank())
-                        .collect(Collectors.joining("\n")));
+            String whole =
+                columns.stream()
+                    .map(at -> cells[at])
+                    .filter(part -> !part.isBlank())
+                    .collect(Collectors.joining("\n"));
+            double[] values = classifier.logits(whole);
             if (values.length == 0) {
               return new Answer(null, "", "no text");
             }
             double unused = TableEngine.softmax(values);
-            return new Answer(values, "", "");
+            return new Answer(
+                values, "", classifier.truncates(whole) ? "truncated to model.context-length" : "");
           });
     }
   }

@@ -3,9 +3,11 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.SiteConfig;
+import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelPresets;
+import io.tributary.common.model.TransformerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +27,15 @@ class ExampleJobsTest {
     }
     assertThat(files).hasSizeGreaterThanOrEqualTo(3);
     for (Path file : files) {
-      assertThat(JobSpec.read(file).rounds()).as(file.toString()).isPositive();
+      // A preset stands in for a model of the hub.
+      JobSpec job =
+          UnresolvedJob.of(Files.readAllBytes(file), file.toString())
+              .map(
+                  named ->
+                      named.resolved(
+                          (TransformerConfig) ModelPresets.config("llama-tiny"), null, () -> 2))
+              .orElseGet(() -> JobSpec.read(file));
+      assertThat(job.rounds()).as(file.toString()).isPositive();
     }
   }
 

@@ -13,10 +13,12 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
+import io.tributary.training.finetune.MemoryNeed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -106,6 +108,7 @@ final class TaskAdmission {
       if (job.model().base() == null || setup.policy().objectionToModel(job).isPresent()) {
         return Optional.empty();
       }
+      MemoryNeed.of((TransformerConfig) job.modelConfig()).require(1);
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
       return Optional.empty(); // admit says why
     }

@@ -300,7 +300,7 @@ public final class AdminClient implements JobReader {
 
   private static UserErrorException said(String path, int code, JsonNode body) {
     String message = body.path("error").asText();
-    if (code == 404 && path.equals("/v1/bases")) {
+    if ((code == 404 && path.equals("/v1/bases")) || message.contains("unknown key model.base")) {
       return failed("the coordinator must upgrade Tributary: it does not know model.from");
     } else if (code == 400 && message.contains("unknown key ")) { // this version has read the job
       return failed("the coordinator must upgrade Tributary, for it answers: " + message);

@@ -31,7 +31,11 @@ record SiteVersion(List<String> capabilities) {
                     job.model().base() != null ? Caller.BASE_MODELS : null)
                 .filter(needed -> needed != null && !capabilities.contains(needed))
                 .findFirst();
-    return lacking.map(what -> "its client lacks " + what + ": this site must upgrade Tributary");
+    return lacking.map(
+        what ->
+            "its client lacks "
+                + what.replace(Caller.BASE_MODELS, "model.from")
+                + ": this site must upgrade Tributary");
   }
 
   /** The stored bytes, whose digest the log names, wherever the site can read them. */

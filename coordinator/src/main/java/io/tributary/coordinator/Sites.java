@@ -215,16 +215,7 @@ final class Sites {
       SiteVersion version = jobs.version(site);
       if (version.isFirstRelease() || version.objection(job).isPresent()) {
         check.awaited().remove(site);
-        check
-            .answers()
-            .put(
-                site.value(),
-                new SiteCheck(
-                    null,
-                    version
-                        .objection(job)
-                        .orElse(
-                            "its client knows such jobs but cannot check its data: for that, this site must upgrade Tributary")));
+        check.answers().put(site.value(), new SiteCheck(null, version.objection(job).orElse(null)));
         continue;
       }
       boolean unusedSent = connected.send(site, request);

@@ -27,7 +27,7 @@ public final class TextClassifier implements AutoCloseable {
    * One logit for each class, of as much of the text as training reads; none if it has no token.
    */
   public double[] logits(String text) {
-    int room = config.contextLength() - tokenizer.prefix().length - tokenizer.suffix().length;
+
     int[] tokens = tokenizer.encode(text);
     if (tokens.length == 0) {
       return new double[0];
@@ -38,7 +38,7 @@ public final class TextClassifier implements AutoCloseable {
     for (int[] part :
         List.of(
             tokenizer.prefix(),
-            Arrays.copyOf(tokens, Math.min(room, tokens.length)),
+            Arrays.copyOf(tokens, Math.min(room(), tokens.length)),
             tokenizer.suffix())) {
       for (int token : part) {
         batch.setInput(0, at++, token);
@@ -47,6 +47,15 @@ public final class TextClassifier implements AutoCloseable {
     batch.setLabel(0, 0);
     float[] logits = engine.logits(weights, batch);
     return IntStream.range(0, config.head().classes()).mapToDouble(c -> logits[c]).toArray();
+  }
+
+  /** Whether only the beginning of a text is read. */
+  public boolean truncates(String text) {
+    return tokenizer.encode(text).length > room();
+  }
+
+  private int room() {
+    return config.contextLength() - tokenizer.prefix().length - tokenizer.suffix().length;
   }
 
   @Override

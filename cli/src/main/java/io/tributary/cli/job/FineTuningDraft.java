@@ -44,6 +44,8 @@ public final class FineTuningDraft {
       throw usage("--model is empty: name a model, such as " + DEFAULT_MODEL);
     }
     List<String> classes = classes(corpus, from);
+    Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    List<String> twice = classes.stream().filter(label -> !seen.add(label)).toList();
     String file = String.valueOf(from.toAbsolutePath().normalize().getFileName());
     String jobName =
         Word.yaml(
@@ -59,6 +61,11 @@ public final class FineTuningDraft {
         """
             .formatted(
                 jobName, modelName(model == null ? DEFAULT_MODEL : model), JobDraft.words(classes))
+        + (twice.isEmpty()
+            ? ""
+            : "# WARNING: also there in another case, perhaps by mistake: "
+                + OneLine.of(twice.toString())
+                + "\n")
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
   }
 

@@ -247,6 +247,13 @@ public final class TextCorpus {
   }
 
   private static void requireColumn(Path file, TextColumns found, String column, String option) {
+    if (found.names().contains("messages")
+        && option.equals("--text")
+        && !found.names().contains(column.strip())) {
+      throw usage(
+          file
+              + " looks like chat messages, and chat templates are not applied: join each conversation into one field named text, or name a column of plain texts by --text");
+    }
     if (!found.names().isEmpty() && !found.names().contains(column.strip())) {
       throw usage(
           "%s has no column %s: name one of its columns (%s) by %s"

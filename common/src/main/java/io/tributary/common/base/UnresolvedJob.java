@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
@@ -65,6 +66,12 @@ public final class UnresolvedJob {
     }
     for (Map.Entry<String, JsonNode> stated : keys.get("model").properties()) {
       if (!MODEL_KEYS.contains(stated.getKey())) {
+        Optional<String> meant = ClosestName.of(stated.getKey(), MODEL_KEYS);
+        if (meant.isPresent()) {
+          throw refused(
+              "unknown key model.%s: did you mean model.%s?"
+                  .formatted(stated.getKey(), meant.get()));
+        }
         throw refused(
             "model.%s does not go with model.from, which brings sizes, tokenizer and head (a classifier's follows from data.classes): keys here are %s"
                 .formatted(stated.getKey(), String.join(", ", MODEL_KEYS)));

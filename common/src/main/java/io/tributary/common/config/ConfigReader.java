@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 
 /**
@@ -254,7 +255,11 @@ public final class ConfigReader {
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";
     }
-    return ClosestName.of(key, known.keySet())
+    return ClosestName.of(
+            key,
+            group.equals("model.")
+                ? Stream.concat(known.keySet().stream(), Stream.of("from")).toList()
+                : known.keySet())
         .map(name -> "did you mean " + group + name + "?")
         .orElseGet(() -> "known keys here are " + String.join(", ", known.keySet()));
   }

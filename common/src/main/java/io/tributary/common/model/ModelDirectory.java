@@ -232,6 +232,13 @@ public final class ModelDirectory {
       }
       return description;
     } catch (NoSuchFileException e) {
+      if (Files.exists(directory.resolve("config.json"))
+          || Files.exists(directory.resolve("adapter_config.json"))) {
+        throw failed(
+            directory
+                + " holds no model of Tributary's, but one for transformers or PEFT: name the directory that it was exported from, or convert a whole model by `tributary model import`",
+            e);
+      }
       throw failed(
           "%s holds no model (%s is missing): give the models directory of a coordinator's home, or one under finished/ in a site's home, which appears when the job is completed"
               .formatted(directory, DESCRIPTION_FILE),

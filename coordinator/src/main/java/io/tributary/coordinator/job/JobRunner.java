@@ -252,12 +252,13 @@ public final class JobRunner {
   public Optional<String> absence() {
     return absent.isEmpty() || done.isDone()
         ? Optional.empty()
-        : Optional.of(
-            OneLine.of(
-                (parked ? "waits for " : "goes on without ")
-                    + absent.entrySet().stream()
-                        .map(site -> site.getKey() + ": " + site.getValue())
-                        .collect(Collectors.joining("; "))));
+        : Optional.of(OneLine.of((parked ? "waits for " : "goes on without ") + absentSites()));
+  }
+
+  private String absentSites() {
+    return absent.entrySet().stream()
+        .map(site -> site.getKey() + ": " + site.getValue())
+        .collect(Collectors.joining("; "));
   }
 
   /** A site connected, whichever job it works for: openings are no tasks. */
@@ -561,8 +562,12 @@ public final class JobRunner {
               && connected.size() < rules.quorum()) {
             end(
                 JobState.FAILED,
-                "only %s of at least %s sites connected within %s ms"
-                    .formatted(connected.size(), rules.quorum(), rules.startWaitMillis()));
+                "only %s of at least %s sites connected within %s ms%s"
+                    .formatted(
+                        connected.size(),
+                        rules.quorum(),
+                        rules.startWaitMillis(),
+                        absent.isEmpty() ? "" : OneLine.of(", not counting " + absentSites())));
           } else {
             nextRound();
           }
