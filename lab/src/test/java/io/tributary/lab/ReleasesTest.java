@@ -227,9 +227,9 @@ class ReleasesTest {
     assertThat(after.findValuesAsText("jobDigest"))
         .isNotEmpty()
         .isEqualTo(before.findValuesAsText("jobDigest"));
-    assertThat(after.findValuesAsText("resultDigest"))
+    assertThat(after.findValuesAsText("modelDigest"))
         .hasSizeGreaterThan(20)
-        .containsAll(before.findValuesAsText("resultDigest"));
+        .containsAll(before.findValuesAsText("modelDigest"));
     run(0, "log verify half --config coordinator.yaml");
     run(0, "client receipts verify --config south.yaml");
   }
