@@ -357,7 +357,8 @@ final class ClientTasks {
                   evaluation.lossTotal(),
                   evaluation.exampleCount(),
                   answers.counts(),
-                  answers.sums()));
+                  answers.sums(),
+                  answers.ranks()));
       await("no outcome of the task");
     }
   }

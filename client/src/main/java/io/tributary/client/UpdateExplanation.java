@@ -415,8 +415,9 @@ public record UpdateExplanation(
             "Of classes also: how many of these examples each class has, how often it was answered,");
         line(
             out,
-            "and with which probability, in %d steps. Of a number: the sums of labels and squares.",
+            "and with which probability, in %d steps and in steps of 1/64 or more of its log-odds.",
             AnswerSums.STEPS);
+        line(out, "Of a number: the sums of labels and squares.");
         line(out, "Of a language model with evaluate.target-accuracy: how many it had right.");
       }
     }

@@ -2,6 +2,7 @@ package io.tributary.common.job;
 
 import io.tributary.common.config.Checks;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
@@ -17,8 +18,10 @@ import java.util.stream.IntStream;
  *     #STEPS} steps. Of a language model with a target, one number: the tokens that it had right
  * @param sums of a regression, in scaled units: of the squared errors, the labels, the squared
  *     labels
+ * @param ranks of a classifier: its examples by their log-odds, as docs/protocol.md has them; empty
+ *     from an older site
  */
-public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
+public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ranks) {
   /** Of a model that is evaluated by its loss alone. */
   public static final AnswerSums NONE = new AnswerSums(List.of(), List.of());
 
@@ -34,6 +37,17 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
   public AnswerSums {
     counts = List.copyOf(counts);
     sums = List.copyOf(sums);
+    ranks = ranks == null ? List.of() : List.copyOf(ranks);
+  }
+
+  /** Without log-odds. */
+  public AnswerSums(List<Long> counts, List<BigDecimal> sums) {
+    this(counts, sums, List.of());
+  }
+
+  /** The same with these log-odds. */
+  public AnswerSums withRanks(List<Long> others) {
+    return new AnswerSums(counts, sums, others);
   }
 
   /**
@@ -50,6 +64,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
   /** Counts a classifier's answers. */
   public static final class Counter {
     private final long[] counts;
+    private final RankHistogram.Counter ranks = new RankHistogram.Counter();
 
     /** No answer yet. */
     public Counter(int classes) {
@@ -66,12 +81,13 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
       for (int c = firstRanked(classes); c < classes; c++) {
         int step = Math.min(STEPS - 1, (int) (probabilities[c] * STEPS));
         counts[histogram(classes, c) + (c == label ? STEPS : 0) + step]++;
+        ranks.add(c, c == label, probabilities);
       }
     }
 
     /** All that was added. */
     public AnswerSums sums() {
-      return new AnswerSums(Arrays.stream(counts).boxed().toList(), List.of());
+      return new AnswerSums(Arrays.stream(counts).boxed().toList(), List.of(), ranks.counts());
     }
   }
 
@@ -111,12 +127,14 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
   private boolean isPossible(JobSpec job, long examples) {
     if (job.countsRightTokens()) {
       return sums.isEmpty()
+          && ranks.isEmpty()
           && counts.size() == 1
           && counts.get(0) >= 0
           && counts.get(0) <= examples;
     }
     if (job.objective() == Objective.REGRESSION) {
       return counts.isEmpty()
+          && ranks.isEmpty()
           && sums.size() == 3
           && sums.get(0).signum() >= 0
           && sums.get(2).signum() >= 0;
@@ -136,7 +154,13 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
         return false;
       }
     }
-    return sum(0, 3, classes) == examples && sum(1, 3, classes) == examples;
+    return sum(0, 3, classes) == examples
+        && sum(1, 3, classes) == examples
+        && (ranks.isEmpty()
+            || new RankHistogram(ranks)
+                .fits(
+                    IntStream.range(0, classes).mapToLong(c -> counts.get(3 * c)).toArray(),
+                    firstRanked(classes)));
   }
 
   private long sum(int from, int stride, int number) {
@@ -152,7 +176,8 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
         IntStream.range(0, counts.size())
             .mapToObj(i -> counts.get(i) + other.counts.get(i))
             .toList(),
-        IntStream.range(0, sums.size()).mapToObj(i -> sums.get(i).add(other.sums.get(i))).toList());
+        IntStream.range(0, sums.size()).mapToObj(i -> sums.get(i).add(other.sums.get(i))).toList(),
+        new RankHistogram(ranks).plus(new RankHistogram(other.ranks)).counts());
   }
 
   /** What follows for so many examples of a job; null of {@link #NONE}. */
@@ -192,7 +217,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
   private Scores ofClasses(List<String> names, long examples) {
     int classes = names.size();
     DoubleSummaryStatistics recall = new DoubleSummaryStatistics();
-    DoubleSummaryStatistics auc = new DoubleSummaryStatistics();
+    List<RankHistogram.Auc> auc = new ArrayList<>();
     double f1 = 0;
     int frequent = 0;
     String onlyAnswer = null;
@@ -207,7 +232,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
         f1 += 2 * right / (own + answered);
       }
       if (c >= firstRanked(classes) && own > 0 && own < examples) {
-        auc.accept(orderedPairs(histogram(classes, c)) / own / (examples - own));
+        auc.add(ranked(c, classes).auc(c, classes));
       }
     }
     return new Scores(
@@ -215,7 +240,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
         (double) sum(2, 3, classes) / examples,
         recall.getAverage(),
         f1 / classes,
-        auc.getCount() == 0 ? null : auc.getAverage(),
+        RankHistogram.Auc.mean(auc),
         names.get(frequent),
         (double) counts.get(3 * frequent) / examples,
         onlyAnswer,
@@ -224,14 +249,11 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums) {
         null);
   }
 
-  /** Mann and Whitney's U: a pair within one step counts half. */
-  private double orderedPairs(int at) {
-    double pairs = 0;
-    double below = 0;
-    for (int step = at; step < at + STEPS; step++) {
-      pairs += counts.get(step + STEPS) * (below + counts.get(step) / 2.0);
-      below += counts.get(step);
-    }
-    return pairs;
+  private RankHistogram ranked(int c, int classes) {
+    int at = histogram(classes, c);
+    return ranks.isEmpty()
+        ? RankHistogram.ofSteps(
+            c, classes, counts.subList(at, at + STEPS), counts.subList(at + STEPS, at + 2 * STEPS))
+        : new RankHistogram(ranks);
   }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * @param balancedAccuracy mean recall of the classes that occur
  * @param macroF1 mean F1 of all classes; 0 for one that does not occur
  * @param auc of more than two classes the mean of each against the rest; absent if one class only
- *     occurs
+ *     occurs, or if the scores lie too close together to tell it
  * @param majority the most frequent class
  * @param majorityAccuracy of always answering that
  * @param onlyAnswer the class that the model gave to every example, if it did

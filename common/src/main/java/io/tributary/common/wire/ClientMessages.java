@@ -144,6 +144,17 @@ public final class ClientMessages {
       long exampleCount,
       List<Long> answerCounts,
       List<BigDecimal> answerSums) {
+    return report(task, lossTotal, exampleCount, answerCounts, answerSums, List.of());
+  }
+
+  /** The same with a classifier's examples by their log-odds. */
+  public static Envelope report(
+      TaskId task,
+      double lossTotal,
+      long exampleCount,
+      List<Long> answerCounts,
+      List<BigDecimal> answerSums,
+      List<Long> answerRanks) {
     return Envelope.newBuilder()
         .setEvaluationReport(
             EvaluationReport.newBuilder()
@@ -151,6 +162,7 @@ public final class ClientMessages {
                 .setLossTotal(lossTotal)
                 .setExampleCount(exampleCount)
                 .addAllAnswerCounts(answerCounts)
+                .addAllAnswerRanks(answerRanks)
                 .addAllAnswerSums(answerSums.stream().map(BigDecimal::doubleValue).toList()))
         .build();
   }

@@ -106,7 +106,8 @@ final class EvaluationDriver extends Phase {
           new HeldOutLoss(
               report.getLossTotal(),
               report.getExampleCount(),
-              AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList()),
+              AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList())
+                  .withRanks(report.getAnswerRanksList()),
               Statistics.read(report.getStatisticsJson().toByteArray(), context.spec()));
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
       event = new EvaluationEvent.Reported(context.now(), site, loss);

@@ -236,7 +236,7 @@ public record RoundRecord(
    * @param site its name
    * @param state {@code reported}, {@code dropped}, {@code late} or {@code refused}
    * @param reason why it did not report; absent if it did
-   * @param loss on its own held-out part, as it said but at most 1,000
+   * @param loss on its own held-out part, as it said but at most 10^30
    * @param exampleCount of its own held-out part, as it said
    * @param scores of that part, as it said
    */

@@ -20,10 +20,10 @@ import java.util.List;
 public record HeldOutLoss(
     double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
   /**
-   * A higher loss only says that the model is ruined, and counts as this much. Refused, it would
-   * leave the loss to whoever claims a low one.
+   * A higher loss counts as this much, which keeps sums finite. A loss has the user's unit, so no
+   * lower bound would do. Refused, it would leave the loss to whoever claims a low one.
    */
-  public static final double MAX_LOSS = 1000;
+  public static final double MAX_LOSS = 1e30;
 
   /** Most held-out examples of one site; keeps sums over sites far from overflow. */
   public static final long MAX_EXAMPLE_COUNT = 1L << 48;

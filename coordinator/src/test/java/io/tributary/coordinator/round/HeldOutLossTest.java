@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.RoundRecord;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +26,7 @@ class HeldOutLossTest {
   }
 
   @ParameterizedTest
-  @ValueSource(doubles = {0, HeldOutLoss.MAX_LOSS})
+  @ValueSource(doubles = {0, 1000})
   void oneLyingSiteOfFourDoesNotOwnTheLossThatEverybodyReads(double lie) {
     long bytes = HeldOutLoss.MAX_EXAMPLE_COUNT;
     List<HeldOutLoss> reports =
@@ -39,9 +42,47 @@ class HeldOutLossTest {
   }
 
   @ParameterizedTest
-  @ValueSource(doubles = {115_900, 1e300, Double.POSITIVE_INFINITY})
+  @ValueSource(doubles = {1e33, 1e300, Double.POSITIVE_INFINITY})
   void aRuinedModelsLossCountsAtTheBound(double lossTotal) {
-    assertThat(new HeldOutLoss(lossTotal, 100).loss()).isEqualTo(1000);
+    assertThat(new HeldOutLoss(lossTotal, 100).loss()).isCloseTo(1e30, within(1e15));
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {1_159, 50_000, 4e18})
+  void aLargeLossInTheUsersUnitIsKeptAndAnEvenLargerOneIsWorse(double loss) {
+    JobSpec job =
+        JobSpec.fromYaml(
+            "{name: a, rounds: 3, keep: best, model: {preset: tiny}, round: {cohort: 1}, local: {learning-rate: 1, steps: 1}}");
+    BestRound best = new BestRound(job, List.of());
+    for (int round = 1; round <= 3; round++) {
+      double reported = new HeldOutLoss(round == 2 ? loss : 3 * loss, 1).loss();
+      RoundRecord.HeldOut heldOut =
+          new RoundRecord.HeldOut(
+              reported,
+              reported,
+              1,
+              "",
+              List.of(new RoundRecord.SiteLoss("a", "reported", null, reported, 1L)));
+      best.add(
+          new RoundRecord(
+              "a",
+              round,
+              1,
+              "committed",
+              "",
+              "",
+              List.of(),
+              List.of(),
+              "",
+              "",
+              heldOut,
+              0,
+              0,
+              0,
+              0));
+    }
+    assertThat(best.kept(true).orElseThrow().round()).isEqualTo(2);
+    assertThat(best.kept(true).orElseThrow().heldOut().loss()).isEqualTo(loss);
   }
 
   @ParameterizedTest

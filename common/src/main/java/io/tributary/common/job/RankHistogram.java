@@ -1,0 +1,162 @@
+package io.tributary.common.job;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * A classifier's examples by the log-odds that it gave a class: what the AUC is computed from. In
+ * equal steps of probability, all examples of a rare outcome would share one bin. The bins are no
+ * finer than the AUC needs, because a score says something of its record.
+ *
+ * @param counts three numbers for each bin that is not empty, in ascending order. The first is
+ *     twice (class · bins + bin), plus 1 if the scores in the bin differ. Then come the examples of
+ *     other classes, and those of the class itself
+ */
+record RankHistogram(List<Long> counts) {
+  /** Log-odds beyond this fall into the outer bins. */
+  private static final int MOST_LOG_ODDS = 32;
+
+  /** An AUC is withheld if the order within bins could move it by more. */
+  private static final double MOST_DOUBT = 0.05;
+
+  /** Fewer for more classes, so that a report always fits one frame. */
+  private static int bins(int classes) {
+    return 2 * MOST_LOG_ODDS * (classes <= 2 ? 64 : classes <= 10 ? 32 : 8);
+  }
+
+  /** Sorts examples into bins. */
+  static final class Counter {
+    private static final class Bin {
+      double last;
+      boolean differs;
+      long others;
+      long own;
+    }
+
+    private final SortedMap<Integer, Bin> bins = new TreeMap<>();
+
+    void add(int ranked, boolean own, double[] probabilities) {
+      double rest = 0; // 1 - p would round to 0
+      for (int c = 0; c < probabilities.length; c++) {
+        rest += c == ranked ? 0 : probabilities[c];
+      }
+      double logOdds = StrictMath.log(probabilities[ranked] / rest);
+      int all = bins(probabilities.length);
+      int place =
+          (int)
+              Math.max(0, Math.min(all - 1, (logOdds + MOST_LOG_ODDS) * all / (2 * MOST_LOG_ODDS)));
+      Bin bin = bins.computeIfAbsent(ranked * all + place, any -> new Bin());
+      bin.differs |= bin.own + bin.others > 0 && bin.last != logOdds;
+      bin.last = logOdds;
+      bin.own += own ? 1 : 0;
+      bin.others += own ? 0 : 1;
+    }
+
+    List<Long> counts() {
+      List<Long> counts = new ArrayList<>();
+      bins.forEach(
+          (place, bin) ->
+              Collections.addAll(counts, 2L * place + (bin.differs ? 1 : 0), bin.others, bin.own));
+      return counts;
+    }
+  }
+
+  /** Of one class, from the steps of probability that older sites send. */
+  static RankHistogram ofSteps(int ranked, int classes, List<Long> others, List<Long> own) {
+    List<Long> counts = new ArrayList<>();
+    for (int step = 0; step < own.size(); step++) {
+      Collections.addAll(
+          counts, 2 * ((long) ranked * bins(classes) + step) + 1, others.get(step), own.get(step));
+    }
+    return new RankHistogram(counts);
+  }
+
+  private long place(int at) {
+    return at < counts.size() ? counts.get(at) >> 1 : Long.MAX_VALUE;
+  }
+
+  /** The histogram of both parts; empty if one of them has none. */
+  RankHistogram plus(RankHistogram other) {
+    List<Long> sum = new ArrayList<>();
+    int i = 0;
+    int j = 0;
+    while (!counts.isEmpty()
+        && !other.counts.isEmpty()
+        && (i < counts.size() || j < other.counts.size())) {
+      int order = Long.compare(place(i), other.place(j));
+      if (order == 0) {
+        Collections.addAll(
+            sum,
+            counts.get(i) | other.counts.get(j),
+            counts.get(i + 1) + other.counts.get(j + 1),
+            counts.get(i + 2) + other.counts.get(j + 2));
+      } else {
+        sum.addAll(order < 0 ? counts.subList(i, i + 3) : other.counts.subList(j, j + 3));
+      }
+      i += order <= 0 ? 3 : 0;
+      j += order >= 0 ? 3 : 0;
+    }
+    return new RankHistogram(sum);
+  }
+
+  /** Whether it holds, for every ranked class, exactly these examples of each class. */
+  boolean fits(long[] ofClass, int firstRanked) {
+    long[] own = ofClass.clone();
+    long examples = Arrays.stream(own).sum();
+    long[] others = Arrays.stream(own).map(count -> examples - count).toArray();
+    if (counts.size() % 3 != 0 || counts.stream().anyMatch(count -> count < 0)) {
+      return false;
+    }
+    for (int at = 0; at < counts.size(); at += 3) {
+      int c = (int) Math.min(own.length, place(at) / bins(own.length));
+      if (c < firstRanked
+          || c == own.length
+          || place(at) >= place(at + 3)
+          || counts.get(at + 1) > others[c]
+          || counts.get(at + 2) > own[c]) {
+        return false;
+      }
+      others[c] -= counts.get(at + 1);
+      own[c] -= counts.get(at + 2);
+    }
+    return IntStream.range(firstRanked, own.length).allMatch(c -> own[c] == 0 && others[c] == 0);
+  }
+
+  /**
+   * The AUC of one class against the rest.
+   *
+   * @param doubt how far the order within bins could move it
+   */
+  record Auc(double value, double doubt) {
+    /** The mean over classes; null if there is none, or if it cannot be told. */
+    static Double mean(List<Auc> all) {
+      return all.stream().mapToDouble(Auc::doubt).average().orElse(1) > MOST_DOUBT
+          ? null
+          : all.stream().mapToDouble(Auc::value).average().orElseThrow();
+    }
+  }
+
+  /** By Mann and Whitney's U: a pair within one bin counts half. */
+  Auc auc(int ranked, int classes) {
+    double ordered = 0;
+    double unknown = 0;
+    double below = 0;
+    double cases = 0;
+    for (int at = 0; at < counts.size(); at += 3) {
+      if (place(at) / bins(classes) == ranked) {
+        double others = counts.get(at + 1).doubleValue();
+        double own = counts.get(at + 2).doubleValue();
+        ordered += own * (below + others / 2);
+        unknown += counts.get(at) % 2 == 1 ? own * others / 2 : 0;
+        below += others;
+        cases += own;
+      }
+    }
+    return new Auc(ordered / cases / below, unknown / cases / below);
+  }
+}
