@@ -52,7 +52,7 @@ class HeldOutLossTest {
   void aLargeLossInTheUsersUnitIsKeptAndAnEvenLargerOneIsWorse(double loss) {
     JobSpec job =
         JobSpec.fromYaml(
-            "{name: a, rounds: 3, keep: best, model: {preset: tiny}, round: {cohort: 1}, local: {learning-rate: 1, steps: 1}}");
+            "{name: a, rounds: 3, keep: best, model: {preset: gpt-tiny}, round: {cohort: 1}, local: {learning-rate: 1, steps: 1}}");
     BestRound best = new BestRound(job, List.of());
     for (int round = 1; round <= 3; round++) {
       double reported = new HeldOutLoss(round == 2 ? loss : 3 * loss, 1).loss();
