@@ -209,6 +209,7 @@ final class AttackCommand extends Verb {
   private final List<Defence> defences = new ArrayList<>(Defence.Privacy.USUAL);
   private final List<Sheet.Section> report = new ArrayList<>();
   private final Map<Path, byte[]> beside = new LinkedHashMap<>();
+  private JobSpec ownJob; // null without --job
   private String dataDigest = ""; // of a user's own
 
   @Override
@@ -327,7 +328,9 @@ final class AttackCommand extends Verb {
   }
 
   private AggregationRules aggregation(String rule) {
-    return new Poisoning(attackers, factor, weight).rule(rule, sites, clippingNorm);
+    AggregationRules usual =
+        new Poisoning(attackers, factor, weight).rule(rule, sites, clippingNorm);
+    return ownJob == null ? usual : Poisoning.asStated(usual, ownJob);
   }
 
   // ---- the records ----
@@ -336,6 +339,7 @@ final class AttackCommand extends Verb {
     List<Corpus> corpora = new ArrayList<>();
     if (job != null) {
       JobSpec own = JobSpec.read(job);
+      ownJob = own;
       Usage.require(
           !own.asksStatistics(), job + " asks for statistics: name a job that trains a model");
       Usage.require(
@@ -718,7 +722,11 @@ final class AttackCommand extends Verb {
         texts != null
             ? texts.job()
             : Usage.checked(
-                () -> Poisoning.job(corpus.get(), seed, rounds == null ? 6 : rounds, sites));
+                () -> {
+                  JobSpec usual =
+                      Poisoning.job(corpus.get(), seed, rounds == null ? 6 : rounds, sites);
+                  return ownJob == null ? usual : Poisoning.asStated(usual, ownJob);
+                });
     Usage.require(
         !plain.protectsRecords(), "attackers add no noise: leave privacy.protect out of the job");
     Usage.requireRange("--weight", weight, 0, plain.update().maxWeight());

@@ -151,10 +151,8 @@ final class JobTexts {
   }
 
   private static String detail(JobStatus.Site site) {
-    if (site.reason() != null) {
-      return site.reason();
-    }
-    return site.total() == null ? "" : site.done() + " of " + site.total();
+    String progress = site.total() == null ? "" : site.done() + " of " + site.total();
+    return site.reason() == null ? progress : (progress + "  " + site.reason()).strip();
   }
 
   /** The scores of every round, and those of one model at every site. */

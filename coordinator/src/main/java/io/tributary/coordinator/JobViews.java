@@ -7,6 +7,7 @@ import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
@@ -167,7 +168,7 @@ final class JobViews {
         null,
         null,
         head.map(ModelRow::digest).orElse(null),
-        sites(records, connected),
+        new BoundedSites(ledger, row).among(sites(records, connected)),
         records.subList(Math.max(0, records.size() - JobStatus.MAX_HISTORY), records.size()),
         records.stream().mapToLong(RoundRecord::bytesUp).sum(),
         records.stream().mapToLong(RoundRecord::bytesDown).sum(),

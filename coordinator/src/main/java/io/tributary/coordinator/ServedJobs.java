@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -807,7 +808,7 @@ final class ServedJobs implements Jobs {
             CoordinatorHome.job(home, row.name()).modelDirectory(),
             row,
             limits,
-            row.spec().aggregator(),
+            CheckedMean.of(row.spec().aggregator(), row.spec().local()),
             ledger,
             ports.signer(),
             ports.clock(),

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ObjIntConsumer;
 
 /**
  * The updates of one fold, open for reading, in their canonical order: by digest, then weight.
@@ -25,10 +26,13 @@ public final class UpdateTiles implements AutoCloseable {
   private final ByteBuffer bytes;
   private final List<UpdateReader> open = new ArrayList<>();
   private final Map<Digest, Double> knownNorms;
+  private final RemoteMean remote; // null if the values are here
+  private double[] measured; // the norms, once they are known
   private double[] factors; // null for all 1
 
-  private UpdateTiles(List<FoldInput> inputs, Map<Digest, Double> knownNorms) {
-    this.inputs = inputs;
+  private UpdateTiles(List<FoldInput> inputs, Map<Digest, Double> knownNorms, RemoteMean remote) {
+    this.inputs = inputs.stream().sorted(FoldInput.CANONICAL).toList();
+    this.remote = remote;
     this.knownNorms = knownNorms;
     this.valueCount = 0;
     this.encoding = null;
@@ -41,7 +45,33 @@ public final class UpdateTiles implements AutoCloseable {
   public static FoldCounts countsByNorms(
       Aggregator mean, FixedPoint format, List<FoldInput> inputs, Map<Digest, Double> norms)
       throws IOException {
-    UpdateTiles updates = new UpdateTiles(inputs, norms);
+    return countsByNorms(
+        mean,
+        format,
+        inputs,
+        norms,
+        (all, counted) -> {
+          throw new IOException(
+              "the rule " + mean.name() + " needs more of the updates than their norms");
+        });
+  }
+
+  /** Adds updates where they are kept. */
+  @FunctionalInterface
+  public interface RemoteMean {
+    /** Their mean, with the bits that a fold finds. */
+    double[] of(List<FoldInput> inputs, Counted[] counted) throws IOException;
+  }
+
+  /** The same for a {@link CheckedMean} too. */
+  public static FoldCounts countsByNorms(
+      Aggregator mean,
+      FixedPoint format,
+      List<FoldInput> inputs,
+      Map<Digest, Double> norms,
+      RemoteMean remote)
+      throws IOException {
+    UpdateTiles updates = new UpdateTiles(inputs, norms, remote);
     return updates.counts(mean.init(new Aggregator.Spec(format, updates, 1)).counted());
   }
 
@@ -70,6 +100,7 @@ public final class UpdateTiles implements AutoCloseable {
     this.inputs = inputs.stream().sorted(FoldInput.CANONICAL).toList();
     this.valueCount = valueCount;
     this.knownNorms = Map.of();
+    this.remote = null;
     this.encoding = encoding;
     this.bytes = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     try {
@@ -132,6 +163,7 @@ public final class UpdateTiles implements AutoCloseable {
   /** From now on each update is read times its factor; null for all 1. */
   void scaleBy(double[] each) {
     factors = each;
+    measured = null;
   }
 
   /** The number behind the values of each update: see {@link Algorithm#note}. */
@@ -153,6 +185,9 @@ public final class UpdateTiles implements AutoCloseable {
     if (!knownNorms.isEmpty()) {
       return inputs.stream().mapToDouble(input -> knownNorms.get(input.digest())).toArray();
     }
+    if (measured != null) {
+      return measured.clone();
+    }
     double[] norms = new double[count()];
     float[] tile = new float[Blocks.passValues(Aggregator.TILE_VALUES)];
     for (int i = 0; i < norms.length; i++) {
@@ -164,7 +199,38 @@ public final class UpdateTiles implements AutoCloseable {
       }
       norms[i] = Math.sqrt(squares);
     }
+    measured = norms.clone();
     return norms;
+  }
+
+  /** Gives several means of the updates side by side, tile by tile, from one pass over them. */
+  void means(Aggregator.Spec spec, List<Counted[]> counts, ObjIntConsumer<double[][]> tiles)
+      throws IOException {
+    double[][] means = new double[counts.size()][spec.tileValues()];
+    if (remote != null) {
+      for (int mean = 0; mean < means.length; mean++) {
+        means[mean] = remote.of(inputs, counts.get(mean));
+      }
+      tiles.accept(means, means[0].length);
+      return;
+    }
+    List<Aggregator.TileFold> folds =
+        counts.stream().map(counted -> WeightedMean.fold(spec, counted)).toList();
+    float[] tile = new float[spec.tileValues()];
+    for (long at = 0; at < valueCount; at += tile.length) {
+      int length = (int) Math.min(tile.length, valueCount - at);
+      folds.forEach(fold -> fold.begin(length));
+      for (int i = 0; i < count(); i++) {
+        read(i, at, length, tile);
+        for (Aggregator.TileFold fold : folds) {
+          fold.accumulate(i, tile);
+        }
+      }
+      for (int mean = 0; mean < means.length; mean++) {
+        folds.get(mean).finish(means[mean]);
+      }
+      tiles.accept(means, length);
+    }
   }
 
   private interface Reading {

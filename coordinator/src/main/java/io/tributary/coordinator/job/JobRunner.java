@@ -86,6 +86,7 @@ public final class JobRunner {
   private final LedgerAnswers answers;
   private final TaskMessages messages;
   private final RoundHistory history;
+  private final BoundedSites bounded;
   private final SortedSet<SiteName> connected = new TreeSet<>();
   private final CompletableFuture<JobSummary> done = new CompletableFuture<>();
   private final long startedMillis;
@@ -162,6 +163,7 @@ public final class JobRunner {
     this.answers = new LedgerAnswers(ledger, limits);
     this.messages = new TaskMessages(context, answers);
     this.history = new RoundHistory(context);
+    this.bounded = new BoundedSites(ledger, job);
     this.startedMillis = context.now();
   }
 
@@ -716,6 +718,7 @@ public final class JobRunner {
     String baseDigest = head.orElseThrow().digest();
     context.uploads().roundEnded(round);
     published(model);
+    bounded.roundPublished();
     if (halt.isEmpty()) { // whoever is there has just taken part
       judge(model, baseDigest, committed, 1);
     } else if (halt.get().isPause()) { // it came meanwhile; the model is evaluated later
@@ -930,7 +933,7 @@ public final class JobRunner {
                     0, startedMillis + context.spec().round().startWaitMillis() - context.now()))
             : open.flatMap(Phase::waiting).filter(any -> !parked).orElse(null),
         head.map(ModelReference::digest).orElse(null),
-        sites(),
+        bounded.among(sites()),
         history.recent(),
         context.gateway().bytesUp(),
         context.gateway().bytesDown(),

@@ -67,7 +67,8 @@ public record JobStatus(
    * @param state of its task: {@code idle} if it has none
    * @param done steps, windows or bytes done; absent where there is nothing to count
    * @param total of them
-   * @param reason why its task ended without a result
+   * @param reason why its task ended without a result, or that its updates are bounded round after
+   *     round
    * @param rejoins how often it came back while its task was open
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)

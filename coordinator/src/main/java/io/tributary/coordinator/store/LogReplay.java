@@ -1,6 +1,7 @@
 package io.tributary.coordinator.store;
 
 import io.tributary.common.algorithm.AggregationRefusedException;
+import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.algorithm.Counted;
 import io.tributary.common.algorithm.FoldCounts;
 import io.tributary.common.algorithm.FoldInput;
@@ -105,6 +106,8 @@ public final class LogReplay {
   private final ModelDirectory scratch;
   private final Layout layout;
   private final ModelAggregator fold;
+  private final ModelAggregator unchecked; // as release b3dad301 has folded
+
   private final long stateValues;
   private Optional<Digest> stateBefore = Optional.empty(); // as the log names it
 
@@ -118,6 +121,12 @@ public final class LogReplay {
     this.layout = job.spec().updateLayout();
     this.stateValues = job.spec().serverStateValues();
     this.fold =
+        new ModelAggregator(
+            layout,
+            job.spec().fixedPoint(),
+            CheckedMean.of(job.spec().aggregator(), job.spec().local()),
+            job.spec().update().encoding());
+    this.unchecked =
         new ModelAggregator(
             layout,
             job.spec().fixedPoint(),
@@ -201,6 +210,9 @@ public final class LogReplay {
       } else {
         List<FoldInput> inputs = inputs(entry);
         FoldCounts counts = fold.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry));
+        if (countedOtherwise(entry, counts).isPresent()) {
+          counts = unchecked.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry));
+        }
         counted = countedOtherwise(entry, counts);
       }
       String actual = scratch.seal(scratch.unsealedFile(NEXT), layout.parameterCount());

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -96,6 +97,26 @@ public record Poisoning(int attackers, double factor, long weight) {
             attackers,
             "clipping-norm",
             clippingNorm));
+  }
+
+  /** The same rule with the parameters and bounds that a user's job states. */
+  public static AggregationRules asStated(AggregationRules rule, JobSpec own) {
+    if (rule.name().equals(own.aggregation().name())) {
+      return own.aggregation();
+    }
+    Map<String, Object> parameters = new HashMap<>(Kinds.parameters(rule.rule()));
+    parameters.putAll(Kinds.parameters(own.aggregation().rule()));
+    return AggregationRules.of(rule.name(), parameters);
+  }
+
+  /**
+   * The attacked job with a user's bounds on updates, and with the training that they were chosen
+   * for.
+   */
+  public static JobSpec asStated(JobSpec attacked, JobSpec own) {
+    return Kinds.with(attacked, "local", own.local())
+        .withUpdate(own.update())
+        .withServer(own.server());
   }
 
   /** The job in which sites with records of a corpus learn for some rounds. */

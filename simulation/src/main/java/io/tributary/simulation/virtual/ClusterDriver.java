@@ -7,6 +7,7 @@ import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.Aggregator;
+import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.algorithm.Counted;
 import io.tributary.common.algorithm.FoldCounts;
 import io.tributary.common.algorithm.FoldInput;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -176,9 +178,7 @@ final class ClusterDriver implements RemoteSum {
     }
   }
 
-  /**
-   * The norms are on the tickets, so the bounds against liars are known before anything is added.
-   */
+  /** The norms are on the tickets. To check the claims of large sites takes two more sums. */
   @Override
   public Sum of(ModelReference base, List<FoldInput> inputs) throws IOException {
     Map<Digest, ByteBuffer> tickets = new HashMap<>();
@@ -191,19 +191,37 @@ final class ClusterDriver implements RemoteSum {
       tickets.put(input.digest(), ticket);
       norms.put(input.digest(), ticket.getDouble(Integer.BYTES));
     }
-    FoldCounts counts =
-        UpdateTiles.countsByNorms(job.aggregator(), job.fixedPoint(), inputs, norms);
+
     if (round != base.round() + 1 || !train) { // the tickets are of a driver that was killed
       begin(
           base.round() + 1,
           true,
           FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights()))));
     }
+    FoldCounts counts =
+        UpdateTiles.countsByNorms(
+            CheckedMean.of(job.aggregator(), job.local()),
+            job.fixedPoint(),
+            inputs,
+            norms,
+            (all, counted) -> mean(tickets, all, counted));
+    double[] mean =
+        mean(
+            tickets,
+            inputs,
+            inputs.stream()
+                .map(input -> counts.of(input.digest(), input.weight()).orElseThrow())
+                .toArray(Counted[]::new));
+    return new Sum((at, length, into) -> System.arraycopy(mean, (int) at, into, 0, length), counts);
+  }
+
+  private double[] mean(Map<Digest, ByteBuffer> tickets, List<FoldInput> inputs, Counted[] counts)
+      throws IOException {
     Map<Integer, byte[]> orders = new HashMap<>();
     long weight = 0;
-    for (FoldInput input : inputs) {
-      ByteBuffer ticket = tickets.get(input.digest());
-      Counted counted = counts.of(input.digest(), input.weight()).orElseThrow();
+    for (int i = 0; i < counts.length; i++) {
+      ByteBuffer ticket = tickets.get(inputs.get(i).digest());
+      Counted counted = counts[i];
       weight += counted.weight();
       orders.put(
           ticket.getInt(0),
@@ -220,13 +238,7 @@ final class ClusterDriver implements RemoteSum {
         Math.scalb(
             1.0,
             -(job.masksUpdates() ? job.maskFormat().scaleBits() : job.fixedPoint().scaleBits()));
-    return new Sum(
-        (at, length, into) -> {
-          for (int i = 0; i < length; i++) {
-            into[i] = sum[(int) at + i] * unit / totalWeight;
-          }
-        },
-        counts);
+    return Arrays.stream(sum).mapToDouble(value -> value * unit / totalWeight).toArray();
   }
 
   long trainingNanos() {

@@ -4,8 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.UnweightedMean;
+import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.coordinator.job.BoundedSites;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.store.HomeLedger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -146,5 +152,47 @@ class TrialTest {
           .isGreaterThan(
               pair.play(Poisoning.Kind.CLEAN, job, ROWS, out.path().resolve("b")).loss());
     }
+  }
+
+  @Test
+  void twoLiarsOfTenWithHugeClaimsDoLittleHarmAndAreNamed() throws IOException {
+    Poisoning poisoning = new Poisoning(2, -10, 0);
+    JobSpec job =
+        Poisoning.job(ROWS, 0, 6, 10)
+            .withAggregation(AggregationRules.DEFAULT)
+            .withUpdate(new UpdateRules(64.0, null, null));
+    try (ScratchDirectory out = ScratchDirectory.in(directory, "liars").unforced()) {
+      double clean =
+          poisoning.play(Poisoning.Kind.CLEAN, job, ROWS, out.path().resolve("clean")).accuracy();
+      assertThat(
+              poisoning.play(Poisoning.Kind.LIAR, job, ROWS, out.path().resolve("lied")).accuracy())
+          .isGreaterThan(clean - 0.1);
+      List<JobStatus.Site> named =
+          HomeLedger.read(
+              out.path().resolve("lied/coordinator"),
+              ledger -> new BoundedSites(ledger, ledger.jobs().get(0)).among(List.of()));
+      assertThat(named)
+          .allMatch(
+              site ->
+                  site.reason()
+                      .startsWith(
+                          "its last 6 updates were bounded: it claimed weight 1048576, and counted as 40 "))
+          .extracting(JobStatus.Site::site)
+          .containsExactly("site-0000", "site-0001");
+    }
+  }
+
+  @Test
+  void aUsersJobIsPoisonedWithinItsOwnBounds() {
+    JobSpec own =
+        ROWS.job()
+            .withUpdate(new UpdateRules(2.0, 77L, 0.5))
+            .withAggregation(new AggregationRules(new WeightedMean(0.2, 1.1)));
+    assertThat(Poisoning.asStated(Poisoning.job(ROWS, 0, 1, 10), own).update())
+        .isEqualTo(own.update());
+    assertThat(Poisoning.asStated(AggregationRules.DEFAULT, own)).isEqualTo(own.aggregation());
+    assertThat(
+            Poisoning.asStated(new Poisoning(2, 1, 0).rule("unweighted-mean", 10, 2), own).rule())
+        .isEqualTo(new UnweightedMean(0.2, 1.1));
   }
 }
