@@ -51,6 +51,7 @@ final class ClientCommand extends Noun {
         Refuse.class,
         Data.class,
         PrivacyCommand.Budget.class,
+        AcceptRestoreCommand.OfClient.class,
         ReceiptsCommand.class);
   }
 

@@ -29,7 +29,11 @@ import picocli.CommandLine.Option;
 @Command(name = "coordinator", description = "Run the coordinator.")
 final class CoordinatorCommand extends Noun {
   CoordinatorCommand() {
-    super(Start.class, PageCommand.OfCoordinator.class, NewWrappingKey.class);
+    super(
+        Start.class,
+        PageCommand.OfCoordinator.class,
+        NewWrappingKey.class,
+        AcceptRestoreCommand.OfCoordinator.class);
   }
 
   /** {@code coordinator start}. */

@@ -291,6 +291,12 @@ final class PrivacyCommand extends Noun {
                     + " since, enter the run by --add %1$s.%n",
                 run);
       }
+      if (!account.lostRuns().isEmpty()) {
+        err()
+            .printf(
+                "WARNING: this home is an older backup, and lacks what was spent in %s. Run `client accept-restore`.%n",
+                String.join(", ", account.lostRuns()));
+      }
       if (statement.budget() != null && statement.spent() > statement.budget()) {
         err().println("WARNING: the budget is exceeded.");
       }

@@ -15,6 +15,7 @@ import io.tributary.common.wire.WireConnectException;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.Farewell;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.TaskOutcome;
@@ -86,6 +87,7 @@ public final class ClientCore {
   private final ClientStorage storage;
   private final ClientTasks tasks;
   private final SiteConsent consent;
+  private final SiteRestore restores;
   private final Optional<FinishedModels> finished;
   private final ReconnectBackoff backoff;
   private final CompletableFuture<AgentEnding> ending = new CompletableFuture<>();
@@ -97,6 +99,8 @@ public final class ClientCore {
   private Link link; // the connection of the moment, or the attempt to make one
   private Runnable nextAttempt; // cancels it, while one is due
   private boolean everOpened;
+  private Evidence evidence; // null once a connection may have added to it
+
   private AgentEnding lastWord; // once what the coordinator owes is here, or the connection is gone
   private long lastWordMillis;
   private boolean ended;
@@ -112,6 +116,7 @@ public final class ClientCore {
     this.setup = setup;
     this.ports = ports;
     this.storage = storage;
+    this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);
     this.finished = storage.finishedModels(setup.policy(), trainer);
     this.tasks =
         new ClientTasks(setup, trainer, storage, ports, this::execute, this::reached, consent);
@@ -304,6 +309,7 @@ public final class ClientCore {
     if (ended) {
       return;
     }
+    evidence = evidence == null ? storage.evidence() : evidence;
     Link attempt = new Link();
     link = attempt;
     attempt.dialing = ports.connector().dial(attempt);
@@ -490,12 +496,18 @@ public final class ClientCore {
   /** One connection, from the attempt to make it to its end; only the newest one counts. */
   private final class Link implements WireListener {
     private final Optional<LogFollower> log = storage.followLogs();
+    private final Evidence shown = evidence;
     private final AtomicInteger pendingMessages = new AtomicInteger();
     private final CompletableFuture<Void> gone = new CompletableFuture<>();
 
     // The agent's thread only.
     private CompletableFuture<WireConnection> dialing; // null until that has begun
     private WireConnection connection; // once it has opened
+
+    @Override
+    public Evidence evidence() {
+      return shown;
+    }
 
     @Override
     public List<String> capabilities() {
@@ -514,6 +526,7 @@ public final class ClientCore {
               return;
             }
             everOpened = true;
+            evidence = null;
             backoff.opened();
             LOG.info("site={} connected", setup.site());
             tasks.connected(opened);
@@ -564,6 +577,7 @@ public final class ClientCore {
           consent.heard(message.getJobNews());
           tasks.reconsider();
         }
+        case PRIVATE_RELEASES -> restores.compare(message.getPrivateReleases());
         case BASE_OFFER -> tasks.baseOffered(message.getBaseOffer());
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());
         case TASK_OUTCOME -> {

@@ -9,6 +9,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.util.Map;
@@ -84,6 +85,11 @@ interface ClientStorage {
   /** What keeps the jobs' logs complete over one connection; empty if none are kept. */
   default Optional<LogFollower> followLogs() {
     return Optional.empty();
+  }
+
+  /** The newest that the coordinator has signed. */
+  default Evidence evidence() {
+    return Evidence.getDefaultInstance();
   }
 
   /** The jobs' logs; empty if none are kept. */

@@ -17,6 +17,7 @@ import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,6 +43,7 @@ final class HomeStorage implements ClientStorage {
   private final SiteLog log;
   private final PrivacyAccount account;
   private final WireLimits limits;
+  private final StatementVerifier verifier;
   private final Map<Path, Scan> scans = new ConcurrentHashMap<>();
   private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
   private final Map<String, LocalState> states = new ConcurrentHashMap<>(); // by run
@@ -55,6 +57,7 @@ final class HomeStorage implements ClientStorage {
       SiteBudget budget) {
     this.account = PrivacyAccount.open(home.outbox().getParent(), budget, clock);
     this.limits = limits;
+    this.verifier = verifier;
     this.home = home;
     this.models = new ModelCache(home.models(), clock);
     this.outbox = new Outbox(home.outbox(), limits);
@@ -157,6 +160,11 @@ final class HomeStorage implements ClientStorage {
   @Override
   public boolean hasForked(String run) {
     return log.hasForked(run);
+  }
+
+  @Override
+  public Evidence evidence() {
+    return NewestEvidence.of(receipts, home.log(), verifier, limits.maxHelloFrameBytes() * 3 / 4);
   }
 
   @Override

@@ -12,10 +12,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
-import io.tributary.common.privacy.NoisySum;
-import io.tributary.common.privacy.SecretStream;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
 import io.tributary.common.store.HomeLock;
@@ -36,8 +33,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoublePredicate;
 import java.util.function.IntToDoubleFunction;
@@ -77,6 +74,7 @@ public final class PrivacyAccount {
   private final long openedMillis;
   private final long openedNanos = System.nanoTime();
   private final Map<String, Run> runs = new LinkedHashMap<>();
+  private final Map<String, SpendFile.Lost> shown = new TreeMap<>(); // by run
   private final byte[] secret;
 
   /** A job at this site. */
@@ -171,7 +169,10 @@ public final class PrivacyAccount {
     this.secret =
         file == null
             ? secretWithoutFile
-            : file.read(line -> run(line.run()).add(line), (run, plan) -> run(run).plan = plan);
+            : file.read(
+                line -> run(line.run()).add(line),
+                (run, plan) -> run(run).plan = plan,
+                lost -> shown.put(lost.run(), lost));
   }
 
   /** Opens the account of a home that the caller holds. */
@@ -216,7 +217,7 @@ public final class PrivacyAccount {
         : SiteHome.newestFirst(places.log(), "*" + LogFile.SUFFIX).stream()
             .map(log -> log.getFileName().toString().replace(LogFile.SUFFIX, ""))
             .filter(run -> !runs.containsKey(run) && !Files.exists(places.receipts().resolve(run)))
-            .filter(run -> !answered.contains(run))
+            .filter(run -> !answered.contains(run) && !shown.containsKey(run))
             .toList();
   }
 
@@ -268,6 +269,68 @@ public final class PrivacyAccount {
     }
   }
 
+  // ---- after a restore ----
+
+  /** Whether the lines of a run are fewer than these releases. */
+  synchronized boolean lacks(String name, int updates, int evaluations) {
+    return lackingRounds(runs.getOrDefault(name, new Run()), updates, evaluations) > 0;
+  }
+
+  /** Missing rounds stand for one evaluation more than their number: that of round 0. */
+  private static long lackingRounds(Run run, int updates, int evaluations) {
+    long unjudged = (long) evaluations - run.judged.size();
+    return Math.max(updates - run.updates, unjudged == 1 ? 1 : unjudged - 1) - run.missing;
+  }
+
+  /** From now on nothing is released until this is charged. */
+  synchronized void shown(SpendFile.Lost lost) throws IOException {
+    shown.put(lost.run(), lost);
+    if (file != null) {
+      file.keep(lost);
+    }
+  }
+
+  /** The runs in which this site has sent more than its spend file says. */
+  public synchronized List<String> lostRuns() {
+    return shown.values().stream()
+        .filter(lost -> lacks(lost.run(), lost.updates(), lost.evaluations()))
+        .map(SpendFile.Lost::run)
+        .toList();
+  }
+
+  /**
+   * Charges every round up to the site's last one: after rounds that it had missed, it has used
+   * less noise.
+   */
+  synchronized void chargeLost() throws IOException {
+    for (String name : lostRuns()) {
+      SpendFile.Lost lost = shown.get(name);
+      Run run = run(name);
+      Plan plan = run.plan == null ? lost.plan() : run.plan;
+      int rounds =
+          (int)
+              Math.max(
+                  lackingRounds(run, lost.updates(), lost.evaluations()),
+                  lost.lastRound() - run.updates - run.missing);
+      boolean oneMore = lost.evaluations() > run.judged.size() + run.missing + rounds;
+      write(
+          Line.missing(
+              name,
+              rounds,
+              plan.sigma(),
+              plan.rate(),
+              plan.steps(),
+              plan.judgeSigma() * (oneMore ? Math.sqrt(rounds / (rounds + 1.0)) : 1)));
+    }
+  }
+
+  private void requireNothingLost() {
+    if (!lostRuns().isEmpty()) {
+      throw refused(
+          "this site's home was restored from an older backup, so its privacy budget is not known: stop its client, and run `tributary client accept-restore` there");
+    }
+  }
+
   // ---- before a job ----
 
   /** Whether a job is this account's matter: all are at a site with a budget. */
@@ -309,6 +372,7 @@ public final class PrivacyAccount {
 
   /** Refuses a new job that does not fit; changes nothing. */
   synchronized void check(Terms terms) {
+    requireNothingLost();
     requireSteadyClock();
     requireRoom(new Run(), plan(terms, ""), 0);
   }
@@ -389,43 +453,7 @@ public final class PrivacyAccount {
   }
 
   private Plan plan(Terms terms, String jobDigest) {
-    JobSpec job = terms.job();
-    PrivacyRules rules = job.privacy();
-    long steps = (long) job.rounds() * job.local().steps();
-    double sigma =
-        drawable(Accountant.leastNoise(rules.epsilon(), rules.delta(), terms.rate(), steps), job);
-    double judgeSigma =
-        Accountant.leastNoise(rules.epsilon(), rules.delta(), 1, job.rounds() + 1).stream()
-            .filter(noise -> PrivateSteps.lossSpread(job, noise) <= SecretStream.MAX_SPREAD)
-            .findAny()
-            .orElseThrow(() -> tooLittle(job));
-    return new Plan(
-        jobDigest,
-        Accountant.bestOrder(
-            order -> steps * Accountant.cost(terms.rate(), sigma, order), rules.delta()),
-        job.rounds(),
-        terms.rate(),
-        job.local().steps(),
-        sigma,
-        judgeSigma,
-        true,
-        0);
-  }
-
-  private static double drawable(OptionalDouble sigma, JobSpec job) {
-    return sigma.stream()
-        .filter(
-            noise ->
-                NoisySum.spread(job.modelConfig().layout().trainableCount(), noise)
-                    <= SecretStream.MAX_SPREAD)
-        .findAny()
-        .orElseThrow(() -> tooLittle(job));
-  }
-
-  private static UserErrorException tooLittle(JobSpec job) {
-    return usage(
-        "no noise that can be drawn keeps this job within privacy.epsilon %s at this site: raise it, or take fewer rounds and steps"
-            .formatted(job.privacy().epsilon()));
+    return NoisePlan.of(terms.job(), jobDigest, terms.rate(), budget);
   }
 
   private void requireRoom(Run run, Plan plan, int roundsBehind) {
@@ -481,6 +509,7 @@ public final class PrivacyAccount {
   synchronized boolean admit(TaskId task, Digest job, Terms terms, LongSupplier held)
       throws IOException {
     requireSteadyClock();
+    requireNothingLost();
     Run run = runs.getOrDefault(task.runId(), new Run());
     if (run.plan != null && !run.plan.job().equals(job.hex())) {
       throw usage("this run began here with another job: submit the job anew");
@@ -521,8 +550,7 @@ public final class PrivacyAccount {
       if (file != null) {
         LOG.warn(
             "run={} {} rounds have an update of this site that its spend file lacks: they are"
-                + " charged now. If this home is a restored backup, enter other jobs since then by"
-                + " `tributary client budget --add`",
+                + " charged now. If this home is a restored backup, see docs/durability.md",
             task.runId(),
             lacking);
       }
@@ -548,7 +576,7 @@ public final class PrivacyAccount {
             - run.training(order);
     double toCome = (double) (job.rounds() - task.publishedRounds()) * job.local().steps();
     DoublePredicate enough = sigma -> toCome * Accountant.cost(terms.rate(), sigma, order) <= left;
-    double least = drawable(Accountant.leastNoise(enough), job);
+    double least = NoisePlan.drawable(Accountant.leastNoise(enough), job);
     // A site that has missed rounds may need less noise than planned, which its budget has not
     // reserved.
     DoublePredicate reserved =
@@ -578,6 +606,7 @@ public final class PrivacyAccount {
   }
 
   private void requireFit(Line line) {
+    requireNothingLost();
     Run run = run(line.run());
     if (line.kind().equals(Line.JUDGE) && run.judged.size() + run.missing > run.plan.rounds()) {
       throw usage(

@@ -14,6 +14,7 @@ import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -142,6 +143,17 @@ final class ReceiptStore {
   /** Whether an update of that round has got a receipt. */
   boolean has(String run, int round) {
     return Files.exists(directory.resolve(run).resolve(round + SUFFIX));
+  }
+
+  /** The receipt of a round as it came, if it is there and sound. */
+  Optional<SignedStatement> signed(String run, int round) throws IOException {
+    try {
+      SignedStatement statement = statement(directory.resolve(run).resolve(round + SUFFIX));
+      verifier.receipt(statement);
+      return Optional.of(statement);
+    } catch (StatementException | NoSuchFileException e) {
+      return Optional.empty();
+    }
   }
 
   /** Whether the receipt of this update is kept already. */

@@ -37,6 +37,7 @@ import org.slf4j.LoggerFactory;
  * privacy/split      32 secret bytes, by which records are held out
  * privacy/head       lines so far, hash of the last, hash of the secret: no chain guards its own end
  * privacy/runs/RUN   the {@link Plan} of a run
+ * privacy/lost/RUN   what the coordinator has shown of a run, and the lines lack: {@link Lost}
  * </pre>
  */
 final class SpendFile {
@@ -163,6 +164,13 @@ final class SpendFile {
       boolean whole,
       long heardMillis) {}
 
+  /**
+   * What a site has sent in a run, by the coordinator's ledger.
+   *
+   * @param plan by which its rounds are charged
+   */
+  record Lost(String run, int updates, int evaluations, int lastRound, Plan plan) {}
+
   private final Path directory;
   private final Path file;
   private byte[] secret;
@@ -204,7 +212,7 @@ final class SpendFile {
    * @return the secret
    * @throws UserErrorException REFUSED, naming the file that is missing or damaged
    */
-  byte[] read(Consumer<Line> releases, BiConsumer<String, Plan> plans) {
+  byte[] read(Consumer<Line> releases, BiConsumer<String, Plan> plans, Consumer<Lost> lost) {
     Path reading = directory.resolve("head");
     try { // the head first: a client at work writes it behind its line
       String head =
@@ -246,14 +254,18 @@ final class SpendFile {
       for (Path plan : planned) {
         reading = plan;
         plans.accept(
-            plan.getFileName().toString().replaceFirst("\\.json$", ""),
-            ConfigReader.readJson(
-                Outbox.unsealed(BoundedFile.read(plan, MAX_SMALL_BYTES)), Plan.class, "it"));
+            plan.getFileName().toString().replaceFirst("\\.json$", ""), sealed(plan, Plan.class));
+      }
+      if (!Files.notExists(directory.resolve("lost"))) {
+        for (Path run : SiteHome.newestFirst(directory.resolve("lost"), "*.json")) {
+          reading = run;
+          lost.accept(sealed(run, Lost.class));
+        }
       }
       return secret.clone();
     } catch (IOException | Outbox.DamagedException | RuntimeException e) {
       throw refused(
-          "%s %s, so this site does not know what it has given away. Restore all of %s from the newest backup, or take a new home; then enter what is lacking by `tributary client budget --add`. Nothing was deleted"
+          "%s %s, so this site does not know what it has given away. Restore all of %s from the newest backup, or take a new home; the coordinator then shows what is lacking. Enter other uses by `tributary client budget --add`. Nothing was deleted"
               .formatted(
                   reading,
                   e instanceof NoSuchFileException
@@ -262,6 +274,12 @@ final class SpendFile {
                   directory),
           e);
     }
+  }
+
+  private static <T> T sealed(Path file, Class<T> type)
+      throws IOException, Outbox.DamagedException {
+    return ConfigReader.readJson(
+        Outbox.unsealed(BoundedFile.read(file, MAX_SMALL_BYTES)), type, "it");
   }
 
   /** Cuts a torn line off, and forces a whole one that a killed process has not. */
@@ -299,12 +317,20 @@ final class SpendFile {
   }
 
   void keep(String run, Plan plan) throws IOException {
-    Path target = directory.resolve("runs").resolve(run + ".json");
+    keep("runs", run, plan);
+  }
+
+  void keep(Lost lost) throws IOException {
+    keep("lost", lost.run(), lost);
+  }
+
+  private void keep(String kind, String run, Record content) throws IOException {
+    Path target = directory.resolve(kind).resolve(run + ".json");
     DurableFiles.createOwnerOnlyDirectories(target.getParent());
     if (!Files.exists(target)) {
       SiteHome.requireRoom(target.getParent(), "plans", "*");
     }
-    DurableFiles.writeOwnerOnly(target, Outbox.sealed(ConfigReader.toCanonicalJson(plan)));
+    DurableFiles.writeOwnerOnly(target, Outbox.sealed(ConfigReader.toCanonicalJson(content)));
   }
 
   private void advance(byte[] json) {

@@ -39,6 +39,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A client's admission, training, outbox and spend file, asked as a lying coordinator could. */
 class PrivacyAccountTest {
@@ -285,5 +287,37 @@ class PrivacyAccountTest {
                             new PrivateData(
                                 new Records(new long[1_000], false), List.of(), null, null)))
         .hasMessageContaining("below 1 / 1000");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 1e-5", "3, 1e-6", "0.5, 1e-5", "8, 1e-5"})
+  void aBudgetAdmitsAWholeJobOfItsOwnEpsilonAndNoSecond(double epsilon, double delta)
+      throws IOException {
+    budget = new SiteBudget(epsilon, delta, false);
+    job = Kinds.with(job, "privacy", Kinds.with(job.privacy(), "epsilon", epsilon));
+    start();
+    judge(0);
+    for (int round = 1; round <= 4; round++) {
+      train(RUN, round, 1);
+      judge(round);
+    }
+    assertThat(storage.account(SITE).statement().spent()).isBetween(0.95 * epsilon, epsilon);
+    assertThatThrownBy(() -> train(OTHER, 1, 1)).hasMessageContaining("would be spent");
+  }
+
+  @Test
+  void aSiteRestoredWithinARunIsChargedAndFinishesWithinTheJobsEpsilon() throws IOException {
+    budget = new SiteBudget(3.0, 1e-5, false);
+    start();
+    judge(0);
+    train(RUN, 1, 1);
+    judge(1);
+    storage.account(SITE).shown(new SpendFile.Lost(RUN, 3, 4, 3, NoisePlan.of(job, "", 1, budget)));
+    start();
+    assertThatThrownBy(() -> train(RUN, 4, 1)).hasMessageContaining("accept-restore");
+    storage.account(SITE).chargeLost();
+    train(RUN, 4, 1);
+    judge(4);
+    assertThat(storage.account(SITE).statement().spent()).isBetween(2.95, 3.0);
   }
 }

@@ -8,6 +8,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.page.PageServer;
+import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.CrashPoint;
@@ -17,8 +18,12 @@ import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
 import io.tributary.common.wire.AuditedWire;
+import io.tributary.common.wire.Caller;
+import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.WireServer;
+import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.SqliteLedger;
@@ -115,6 +120,9 @@ public final class CoordinatorServer implements AutoCloseable {
       home = part(CoordinatorHome.open(Path.of(config.home())));
       SqliteLedger ledger = part(SqliteLedger.examine(home.ledger(), home.path()));
       home.requireJobsIn(ledger);
+      RestoreGuard restores =
+          new RestoreGuard(home.path(), ledger, new CertifiedVerifier(own.root()), audit);
+      restores.requireCurrent();
       ExecutorService disk = diskPool();
       OwnerThread owner = part(new OwnerThread());
       core =
@@ -159,7 +167,7 @@ public final class CoordinatorServer implements AutoCloseable {
                   limits,
                   SOFTWARE,
                   caller ->
-                      core.admit(caller)
+                      OwnerThread.ask(owner, () -> admit(caller, restores))
                           .thenApply(
                               listener -> new AuditedWire(audit, caller.site(), false, listener)),
                   desk,
@@ -180,6 +188,19 @@ public final class CoordinatorServer implements AutoCloseable {
         wire.port(),
         admin.port(),
         home.path());
+  }
+
+  /** A site that knows more than the ledger is told nothing of any job. */
+  private CompletableFuture<WireListener> admit(Caller caller, RestoreGuard restores) {
+    Optional<UserErrorException> restored = restores.objection(caller);
+    if (restored.isEmpty()) {
+      return core.admit(caller);
+    }
+    core.fail(restored.get());
+    return CompletableFuture.failedFuture(
+        new ProtocolException(
+            RefusalCode.REFUSAL_CODE_SHUTTING_DOWN,
+            "the coordinator was restored from an older backup, and waits for its operator"));
   }
 
   private static void examine(CoordinatorCore core) {

@@ -222,8 +222,13 @@ final class JobViews {
   }
 
   static List<RoundRecord> records(Ledger ledger, JobRow row) {
+    return records(ledger, row, 0);
+  }
+
+  /** Without the first so many. */
+  static List<RoundRecord> records(Ledger ledger, JobRow row, int from) {
     List<RoundRecord> records = new ArrayList<>();
-    for (String json : ledger.records(row.runId())) {
+    for (String json : ledger.records(row.runId()).stream().skip(from).toList()) {
       try {
         records.add(Json.MAPPER.readValue(json, RoundRecord.class));
       } catch (JsonProcessingException e) {

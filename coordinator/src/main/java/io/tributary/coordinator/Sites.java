@@ -76,6 +76,7 @@ final class Sites {
   private final ClosedJobs closed;
   private final EjectedSites ejected;
   private final Ledger ledger;
+  private final ReleaseReminders reminders;
   private final ReadingBudget reading = new ReadingBudget();
 
   Sites(
@@ -93,6 +94,7 @@ final class Sites {
     this.closed = closed;
     this.ejected = ejected;
     this.ledger = ledger;
+    this.reminders = new ReleaseReminders(ledger);
   }
 
   // ---- who may come in ----
@@ -343,6 +345,9 @@ final class Sites {
       jobs.disconnected(site);
     }
     if (connected.isCurrent(site, connection)) {
+      if (capabilities.contains(Caller.PRIVATE_RELEASES)) {
+        reminders.of(site).forEach(releases -> connected.send(site, releases));
+      }
       for (Envelope entry : closed.newestEntries()) { // before a job's end, which may end a site
         boolean unusedSent = connected.send(site, entry);
       }

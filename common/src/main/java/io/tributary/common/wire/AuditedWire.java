@@ -8,6 +8,7 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.TaskKey;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,6 +29,11 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
   @Override
   public List<String> capabilities() {
     return listener.capabilities();
+  }
+
+  @Override
+  public Evidence evidence() {
+    return listener.evidence();
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tributary.common.wire;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.v1.Evidence;
 import java.util.List;
 import java.util.Objects;
 
@@ -12,8 +13,14 @@ import java.util.Objects;
  * @param homeId random bytes of the directory in which it keeps its state; empty when it says none
  * @param address where it calls from
  * @param capabilities those of {@link #KNOWN} that it has said
+ * @param evidence what it says that the coordinator has signed; not verified yet
  */
-public record Caller(SiteName site, ByteString homeId, String address, List<String> capabilities) {
+public record Caller(
+    SiteName site,
+    ByteString homeId,
+    String address,
+    List<String> capabilities,
+    Evidence evidence) {
   /** The capability without which a site is not asked for a private job. */
   public static final String PRIVATE_RECORDS = "private-records/1";
 
@@ -42,9 +49,19 @@ public record Caller(SiteName site, ByteString homeId, String address, List<Stri
   /** The site gets no task of a job before its {@code Consent}. */
   public static final String CONSENT = "consent/1";
 
+  /** The site takes a {@code PrivateReleases}. */
+  public static final String PRIVATE_RELEASES = "private-releases/1";
+
   /** All that a coordinator knows. */
   public static final List<String> KNOWN =
-      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, TASK_JOBS, JOB_NEWS, CONSENT);
+      List.of(
+          PRIVATE_RECORDS,
+          MASKED_SUMS,
+          BASE_MODELS,
+          TASK_JOBS,
+          JOB_NEWS,
+          CONSENT,
+          PRIVATE_RELEASES);
 
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;
@@ -62,5 +79,10 @@ public record Caller(SiteName site, ByteString homeId, String address, List<Stri
           "hello has a home_id of %d bytes: say %d, or none"
               .formatted(homeId.size(), HOME_ID_BYTES));
     }
+  }
+
+  /** A site that shows no evidence. */
+  public Caller(SiteName site, ByteString homeId, String address, List<String> capabilities) {
+    this(site, homeId, address, capabilities, Evidence.getDefaultInstance());
   }
 }

@@ -58,7 +58,9 @@ record CoordinatorGreeting(
     Envelope answer = Envelope.newBuilder().setWelcome(welcome).build();
     // A site keeps to our bounds and states none of its own: ours are what we may send, too.
     return admission
-        .apply(new Caller(site.name(), hello.getHomeId(), address, capabilities(hello)))
+        .apply(
+            new Caller(
+                site.name(), hello.getHomeId(), address, capabilities(hello), hello.getEvidence()))
         .thenApply(
             listener ->
                 new Agreement(

@@ -27,6 +27,7 @@ record SiteGreeting(
             .setSoftware(software)
             .setSiteName(site.value())
             .setHomeId(homeId)
+            .setEvidence(listener.evidence())
             .addAllCapabilities(listener.capabilities())
             .build();
     return Optional.of(Envelope.newBuilder().setHello(hello).build());

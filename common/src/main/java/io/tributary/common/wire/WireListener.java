@@ -2,6 +2,7 @@ package io.tributary.common.wire;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Evidence;
 import java.util.List;
 
 /**
@@ -42,4 +43,9 @@ public interface WireListener {
    * connection instead.
    */
   default void sending(Envelope message) {}
+
+  /** What a site shows in its hello. */
+  default Evidence evidence() {
+    return Evidence.getDefaultInstance();
+  }
 }
