@@ -119,11 +119,14 @@ interface ClientStorage {
 
   /**
    * The models from which other runs have published a masked round with this site's update, and
-   * those runs.
+   * those runs; without the runs that this order {@link SumTerms#mayFollow}.
    */
-  default Map<Digest, String> maskedBases(String butRun) throws IOException {
+  default Map<Digest, String> maskedBases(TaskOrder order) throws IOException {
     return Map.of();
   }
+
+  /** Keeps the {@link SumTerms} of a masked order. */
+  default void keepSumTerms(TaskOrder order) throws IOException {}
 
   /** What keeps the finished models; empty if none are kept. */
   default Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {

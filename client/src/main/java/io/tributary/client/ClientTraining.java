@@ -79,6 +79,9 @@ final class ClientTraining {
     UpdateTerms terms = order.terms();
     // The coordinator hears at once that work has begun, not with the first step that is done.
     control.progress(0, terms.plan().steps() * terms.job().passes());
+    if (order.masking() != null) {
+      storage.keepSumTerms(order);
+    }
     if (terms.privacy() != null) {
       return trainOnce(order, model, control);
     }
@@ -107,12 +110,11 @@ final class ClientTraining {
 
   /** Two sums of the same updates, one without some site, give that site's update. */
   private void requireNoRepeat(TaskOrder order, float[] weights) throws IOException {
-    Map<Digest, String> used =
-        policy.repeatMasked() ? Map.of() : storage.maskedBases(order.id().runId());
+    Map<Digest, String> used = policy.repeatMasked() ? Map.of() : storage.maskedBases(order);
     String run = used.isEmpty() ? null : used.get(digest(weights));
     if (run != null) {
       throw new TaskRefusedException(
-          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights, add noise (privacy.protect), or let the site set policy.repeat-masked"
+          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights, add noise, or let the site set policy.repeat-masked. See Repeats in docs/privacy.md"
               .formatted(run));
     }
   }

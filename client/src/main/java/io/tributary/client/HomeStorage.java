@@ -266,14 +266,24 @@ final class HomeStorage implements ClientStorage {
   private record Scan(long bytes, Map<Digest, String> maskedBases) {}
 
   @Override
-  public Map<Digest, String> maskedBases(String butRun) throws IOException {
+  public void keepSumTerms(TaskOrder order) throws IOException {
+    SumTerms.of(order).keep(home.sumTerms(order.id().runId()));
+  }
+
+  @Override
+  public Map<Digest, String> maskedBases(TaskOrder order) throws IOException {
     Map<Digest, String> all = new HashMap<>();
     for (Path file : SiteHome.newestFirst(home.log(), "*" + LogFile.SUFFIX)) {
-      if (!file.equals(SiteLog.fileOf(home.log(), butRun))) {
+      if (!file.equals(SiteLog.fileOf(home.log(), order.id().runId()))) {
         if (!scans.containsKey(file) || scans.get(file).bytes() < Files.size(file)) {
           scans.put(file, scan(file));
         }
-        all.putAll(scans.get(file).maskedBases());
+        Map<Digest, String> bases = scans.get(file).maskedBases();
+        Optional<SumTerms> earlier =
+            bases.values().stream().findAny().map(home::sumTerms).flatMap(SumTerms::read);
+        if (earlier.isEmpty() || !SumTerms.of(order).mayFollow(earlier.get())) {
+          all.putAll(bases);
+        }
       }
     }
     return all;

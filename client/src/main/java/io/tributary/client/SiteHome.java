@@ -100,6 +100,11 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     return models.resolveSibling("state").resolve(run);
   }
 
+  /** Where the {@link SumTerms} of a masked run are kept. */
+  Path sumTerms(String run) {
+    return models.resolveSibling("sums").resolve(run + ".json");
+  }
+
   /** Where a job's {@code scale: site} is kept. */
   Path scaling(String run) {
     return models.resolveSibling("scaling").resolve(run + ".json");

@@ -956,6 +956,18 @@ class MaskedJobTest {
   }
 
   @Test
+  void theSameSitesMayTrainOtherwiseFromTheSameModelButNotWithOneAway() {
+    JobSpec first = Kinds.with(job(4, ""), "round", Kinds.with(job(4, "").round(), "quorum", 4));
+    assertThat(play(first, 4)).startsWith("COMPLETED");
+    assertThat(play(Kinds.with(Kinds.with(first, "name", "second"), "rounds", 3), 4))
+        .startsWith("COMPLETED");
+    said.clear();
+    assertThat(play(Kinds.with(Kinds.with(job(4, ""), "name", "third"), "rounds", 4), 4))
+        .startsWith("FAILED");
+    assertNothingLeft("policy.repeat-masked");
+  }
+
+  @Test
   void inventedMembersAreRefused() throws IOException {
     trust("a");
     play(job(4, ""), 4);

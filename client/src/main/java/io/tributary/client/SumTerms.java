@@ -1,0 +1,81 @@
+package io.tributary.client;
+
+import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.Members;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * What the masked sums of a run are of. Two sums of like updates, one without some site, give that
+ * site's update; this decides whether a second run from the same model could be such a repeat. It
+ * matters most for regressions, which all start from zeros.
+ *
+ * @param label the column that a model of a table learns; else null
+ * @param training digest of what decides an update, beside the data and the model
+ * @param sites all that are in every sum of the run; null if a sum may have other ones
+ */
+record SumTerms(String label, String training, List<String> sites) {
+  private static final int MAX_BYTES = 4 << 10;
+
+  static SumTerms of(TaskOrder order) {
+    return of(
+        order.terms().job(), order.masking() == null ? null : order.masking().members().names());
+  }
+
+  /** Of a job with these members; null without masks. */
+  static SumTerms of(JobSpec job, List<SiteName> members) {
+    // A site that is no member refuses such a job, and members open no sum below the quorum.
+    boolean fixed =
+        members != null
+            && (job.privacy().members() == null || Members.hasOneSet(job))
+            && job.round().quorum() == members.size();
+    return new SumTerms(
+        job.modelConfig() instanceof TableConfig table && table.label().name() != null
+            ? table.label().name().toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}\\p{N}]", "")
+            : null,
+        Sha256.hex(
+            ConfigReader.toCanonicalJson(
+                List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
+        fixed ? members.stream().map(SiteName::value).toList() : null);
+  }
+
+  /**
+   * Whether the difference of the two runs' sums singles out no site. The very same training is no
+   * use but on changed data, and would show that change.
+   */
+  boolean mayFollow(SumTerms earlier) {
+    return (label != null && earlier.label != null && !label.equals(earlier.label))
+        || (sites != null && sites.equals(earlier.sites) && !training.equals(earlier.training));
+  }
+
+  /** Writes them once, before the run's first update leaves. */
+  void keep(Path file) throws IOException {
+    if (Files.notExists(file)) {
+      DurableFiles.createOwnerOnlyDirectories(file.getParent());
+      SiteHome.requireRoom(file.getParent(), "terms", "*");
+      DurableFiles.writeOwnerOnly(file, Outbox.sealed(ConfigReader.toCanonicalJson(this)));
+    }
+  }
+
+  /** Empty if they are missing or damaged: then every run from that model counts as a repeat. */
+  static Optional<SumTerms> read(Path file) {
+    try {
+      return Optional.of(
+          ConfigReader.readJson(
+              Outbox.unsealed(BoundedFile.read(file, MAX_BYTES)), SumTerms.class, file.toString()));
+    } catch (IOException | Outbox.DamagedException | UserErrorException e) {
+      return Optional.empty();
+    }
+  }
+}
