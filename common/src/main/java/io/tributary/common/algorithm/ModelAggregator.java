@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.Aggregator.TileFold;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.common.tensor.TensorSpec.Role;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -22,8 +23,9 @@ import java.util.List;
  *
  * <p>Each update is opened once for the whole fold; of more than {@link
  * UpdateTiles#MAX_OPEN_UPDATES} the rest is opened for each tile, so neither memory nor open files
- * grow with the sites. Frozen tensors are copied from the base. The inputs were checked when they
- * were accepted.
+ * grow with the sites. Frozen tensors are copied from the base. Buffers take the rule's aggregate
+ * as it is: any longer step would overshoot what the sites have measured. The inputs were checked
+ * when they were accepted.
  */
 public final class ModelAggregator {
   private final Layout layout;
@@ -96,9 +98,16 @@ public final class ModelAggregator {
       double[] added = new double[intoVector == null ? 0 : most];
       apply(
           baseModel,
-          (at, length, into, state) -> {
+          (role, at, length, into, state) -> {
+            // Where a rule may bound updates, it has measured them with their factors.
+            boolean plain =
+                role != Role.PARAMETER && step.algorithm().needs(Algorithm.Need.PLAIN_MEAN);
+            updates.scaleBy(plain ? null : weighing.factors());
             accumulate(rule, updates, at, length);
             rule.finish(into);
+            if (role != Role.PARAMETER) {
+              return;
+            }
             for (int i = 0; weighing.gain() != 1 && i < length; i++) {
               into[i] *= weighing.gain();
             }
@@ -130,7 +139,7 @@ public final class ModelAggregator {
 
   /** An {@link Aggregate} that may move the same tile of the state on. */
   private interface Tiles {
-    void read(long at, int length, double[] into, float[][] state) throws IOException;
+    void read(Role role, long at, int length, double[] into, float[][] state) throws IOException;
   }
 
   /** The one update that a round's updates become. */
@@ -145,7 +154,7 @@ public final class ModelAggregator {
       throws IOException {
     apply(
         baseModel,
-        (at, length, into, state) -> source.read(at, length, into),
+        (role, at, length, into, state) -> source.read(at, length, into),
         tileValues,
         output,
         step);
@@ -165,11 +174,12 @@ public final class ModelAggregator {
       long updateAt = 0; // values of the update before this tensor: frozen ones are not in it
       for (int i = 0; i < layout.tensors().size(); ) {
         boolean trainable = layout.tensors().get(i).trainable();
+        Role role = layout.tensors().get(i).role();
         long start = layout.tensors().get(i).offset();
         long end = start;
         for (; i < layout.tensors().size(); i++) { // neighbours of a kind share their tiles
           TensorSpec tensor = layout.tensors().get(i);
-          if (tensor.trainable() != trainable) {
+          if (tensor.trainable() != trainable || tensor.role() != role) {
             break;
           }
           end = tensor.end();
@@ -180,8 +190,12 @@ public final class ModelAggregator {
           if (trainable) {
             long updateTile = updateAt + at - start;
             readState(step, before, updateTile, length, state);
-            source.read(updateTile, length, aggregate, state);
-            step.optimizer().step(base, aggregate, state, length, step.learningRate(), result);
+            source.read(role, updateTile, length, aggregate, state);
+            if (role == Role.PARAMETER) {
+              step.optimizer().step(base, aggregate, state, length, step.learningRate(), result);
+            } else {
+              average(role, length);
+            }
             for (int vector = 0; vector < state.length; vector++) {
               stateChecksum +=
                   write(after, stateAt(step, vector, updateTile), state[vector], length);
@@ -194,6 +208,17 @@ public final class ModelAggregator {
         }
         updateAt += trainable ? end - start : 0;
       }
+    }
+  }
+
+  /**
+   * A stale or compressed update can take more from a variance than it has: then the value stays.
+   * At 0, batch norm would divide by almost nothing.
+   */
+  private void average(Role role, int length) {
+    for (int i = 0; i < length; i++) {
+      float mean = (float) (base[i] + aggregate[i]);
+      result[i] = role == Role.VARIANCE && mean < 0 ? base[i] : mean;
     }
   }
 

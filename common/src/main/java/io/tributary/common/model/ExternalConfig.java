@@ -47,9 +47,22 @@ public record ExternalConfig(String program, List<Tensor> tensors) implements Mo
    * @param initial default: normal if a deviation is stated, zeros otherwise
    * @param deviation standard deviation of normal first values
    * @param trainable whether training changes it and updates carry it; default true
+   * @param buffer whether it is only averaged, and no server optimizer steps it; null: if it is
+   *     named as a running statistic of batch norm
    */
   public record Tensor(
-      String name, List<Integer> shape, Start initial, Double deviation, Boolean trainable) {
+      String name,
+      List<Integer> shape,
+      Start initial,
+      Double deviation,
+      Boolean trainable,
+      Boolean buffer) {
+    /** A tensor whose name says whether it is a buffer. */
+    public Tensor(
+        String name, List<Integer> shape, Start initial, Double deviation, Boolean trainable) {
+      this(name, shape, initial, deviation, trainable, null);
+    }
+
     /** Fills defaults and checks each value. */
     public Tensor {
       if (name == null || !NAME.matcher(name).matches()) {
@@ -114,6 +127,6 @@ public record ExternalConfig(String program, List<Tensor> tensors) implements Mo
       Integer[] shape = tensor.shape().toArray(new Integer[0]);
       builder.add(tensor.name(), tensor.initializer(), tensor.trainable(), shape);
     }
-    return builder.build();
+    return builder.build().withRoles(new TensorRoles(tensors)::of);
   }
 }

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -164,7 +165,24 @@ public record Layout(List<TensorSpec> tensors) {
                         t.shape(),
                         t.offset(),
                         t.trainable() && stays.test(t),
-                        t.initializer()))
+                        t.initializer(),
+                        t.role()))
+            .toList());
+  }
+
+  /** The same layout with a role for each tensor. */
+  public Layout withRoles(Function<TensorSpec, TensorSpec.Role> role) {
+    return new Layout(
+        tensors.stream()
+            .map(
+                t ->
+                    new TensorSpec(
+                        t.name(),
+                        t.shape(),
+                        t.offset(),
+                        t.trainable(),
+                        t.initializer(),
+                        role.apply(t)))
             .toList());
   }
 

@@ -1,6 +1,7 @@
 package io.tributary.common.tensor;
 
 import java.util.List;
+import java.util.Objects;
 
 /**
  * One named tensor's place in a flat parameter vector.
@@ -13,9 +14,30 @@ import java.util.List;
  * @param offset index of the first value in the flat vector
  * @param trainable whether training may change it and updates carry it
  * @param initializer how its first values are made
+ * @param role how a round changes it, if it is trainable
  */
 public record TensorSpec(
-    String name, List<Integer> shape, long offset, boolean trainable, Initializer initializer) {
+    String name,
+    List<Integer> shape,
+    long offset,
+    boolean trainable,
+    Initializer initializer,
+    Role role) {
+  /** Whether a tensor is learned or measured. */
+  public enum Role {
+    /** Learned from gradients: the server optimizer steps it. */
+    PARAMETER,
+    /** Measured by the sites, as a running mean is: it is only averaged. */
+    BUFFER,
+    /** A buffer that must not fall below 0. */
+    VARIANCE
+  }
+
+  /** A parameter. */
+  public TensorSpec(
+      String name, List<Integer> shape, long offset, boolean trainable, Initializer initializer) {
+    this(name, shape, offset, trainable, initializer, Role.PARAMETER);
+  }
 
   /** Checks each part by itself; how parts fit together is checked by {@link Layout}. */
   public TensorSpec {
@@ -28,6 +50,7 @@ public record TensorSpec(
     if (shape == null || shape.isEmpty()) {
       throw new IllegalArgumentException("tensor " + name + " has no shape: give one dimension");
     }
+    Objects.requireNonNull(role, "role");
     shape = List.copyOf(shape);
     long size = 1;
     for (int dimension : shape) {
