@@ -130,6 +130,28 @@ def _repeatable(threads):
         yield
 
 
+def _copy_module(module, overwritten=()):
+    """A deep copy of a torch Module. Parameters that are about to be overwritten take no second memory."""
+    torch, copies = sys.modules["torch"], {}
+    for name, tensor in module.named_parameters():
+        if name in overwritten and type(tensor) is torch.nn.Parameter:
+            copies[id(tensor)] = torch.nn.Parameter(tensor.data, tensor.requires_grad)
+    for value in (value for layer in module.modules() for value in vars(layer).values()):
+        if torch.is_tensor(value) and not value.is_leaf:  # of pruning or weight norm: deepcopy refuses it
+            copies[id(value)] = value.detach().clone()
+    return copy.deepcopy(module, copies)
+
+
+def _real(array):
+    """A view of complex numbers as pairs of real and imaginary part, along a new last axis."""
+    if hasattr(array, "is_complex"):
+        return sys.modules["torch"].view_as_real(array.resolve_conj()) if array.is_complex() else array
+    if not _numpy().iscomplexobj(array):
+        return array
+    array = _numpy().asarray(array, order="C")
+    return array[..., None].view(array.real.dtype)
+
+
 class _Model:
     """A trainer's model as float32 arrays by name, whichever library holds it."""
 
@@ -143,20 +165,28 @@ class _Model:
                 raise Error(f"the trainer {type(self.trainer).__name__} needs a method {method}") from None
         self.first = model = self.trainer.model()
         self.torch = sys.modules["torch"] if hasattr(model, "state_dict") else None
-        self.frozen = set()
+        np, self.frozen, self.buffers = _numpy(), set(), set()
         if self.torch:
-            self.first = model = copy.deepcopy(model)  # the caller's own module stays as it is
-            state = model.state_dict(keep_vars=True)
-            self.frozen = {
-                n for n, t in state.items() if isinstance(t, self.torch.nn.Parameter) and not t.requires_grad
-            }
-            self.counters = {n: t.clone() for n, t in state.items() if not t.is_floating_point()}
+            self.first = model = _copy_module(model)  # the caller's own module stays as it is
+            state = {n: t for n, t in model.state_dict(keep_vars=True).items() if self.torch.is_tensor(t)}
+            still = {name for name, tensor in state.items() if not tensor.requires_grad}
+            self.frozen = {name for name in still if isinstance(state[name], self.torch.nn.Parameter)}
+            self.buffers = still - self.frozen
         elif hasattr(model, "get_params"):
             self.first = model = copy.deepcopy(model)
             self._shape_estimator(model, [share for share in shares if isinstance(share, tuple)])
         elif isinstance(model, dict):
-            self.first = model = {name: _numpy().array(value, "f4") for name, value in model.items()}
-        self.shapes = {name: tuple(value.shape) for name, value in self._tensors(model).items()}
+            self.first = model = {
+                name: np.array(value, "c8" if np.iscomplexobj(value) else "f4", order="C")
+                for name, value in model.items()
+            }
+        self.shapes = {}  # of what can travel. A mask of infinities cannot, and every site has it already
+        for name, tensor in self._tensors(model).items():
+            values = self._float32(tensor)
+            if values.size and np.isfinite(values).all():
+                self.shapes[name] = values.shape
+            elif np.isnan(values).any() and name not in self.buffers:
+                raise Error(f"{name} holds NaN as model() returns it: give it first values")
         if not self.shapes:
             raise Error(
                 f"model() returned a {type(model).__name__} without parameters that can be averaged: return a torch"
@@ -179,9 +209,10 @@ class _Model:
     def _tensors(self, model):
         """The model's own arrays: to write into them changes it."""
         if self.torch:
-            return {name: tensor for name, tensor in model.state_dict().items() if tensor.is_floating_point()}
+            state = {n: _real(t) for n, t in model.state_dict().items() if self.torch.is_tensor(t)}
+            return {name: tensor for name, tensor in state.items() if tensor.is_floating_point()}
         if isinstance(model, dict):
-            return model
+            return {name: _real(array) for name, array in model.items()}
         tensors = {}
         for name, value in sorted(getattr(model, "__dict__", {}).items()):
             if name in ("coefs_", "intercepts_"):
@@ -190,10 +221,32 @@ class _Model:
                 tensors[name] = vars(model)[name] = _numpy().asarray(value)
         return tensors
 
+    def _float32(self, tensor):
+        return _numpy().asarray(tensor.cpu().float() if self.torch else tensor, "<f4")
+
+    def _values(self, tensors, name):
+        if name in tensors:
+            return self._float32(tensors[name])
+        if f"{name}_orig" in tensors and f"{name}_mask" in tensors:  # torch.nn.utils.prune
+            return self._float32(tensors[f"{name}_orig"] * tensors[f"{name}_mask"])
+        raise Error(f"the model has no {name} after train(): change its layers in model(), or undo the change")
+
+    def require_constant(self, model, sent):
+        """Training must leave alone what does not travel: the change would be lost."""
+        np, tensors = _numpy(), self._tensors(model)
+        for name, first in self._tensors(self.first).items():
+            if name not in sent and not np.array_equal(self._float32(first), self._values(tensors, name), True):
+                advice = (
+                    "the job leaves it out as a constant: start the job from tributary.save"
+                    if name in self.shapes
+                    else "it starts empty or not finite, and cannot be averaged: start it with numbers such as -1e4"
+                )
+                raise Error(f"train() has changed {name}, but {advice}")
+
     def arrays(self, model):
         np, tensors, arrays = _numpy(), self._tensors(model), {}
         for name, shape in self.shapes.items():
-            array = arrays[name] = np.asarray(tensors[name].cpu().float() if self.torch else tensors[name], "<f4")
+            array = arrays[name] = self._values(tensors, name)
             if array.shape != shape:
                 raise Error(
                     f"{name} has the shape {array.shape} but had {shape}. If a site lacks a class, use partial_fit"
@@ -204,19 +257,22 @@ class _Model:
 
     def holding(self, arrays, training=False):
         """The model with these values, and with nothing of the task before."""
-        model = self.first if self.torch else copy.deepcopy(self.first)
-        for name, tensor in self._tensors(model).items():
-            values = arrays[name].reshape(self.shapes[name])
-            tensor[...] = self.torch.from_numpy(values) if self.torch else values
+        model = _copy_module(self.first, arrays) if self.torch else copy.deepcopy(self.first)
+        tensors = self._tensors(model)
+        for name, array in arrays.items():
+            values = array.reshape(self.shapes[name])
+            tensors[name][...] = self.torch.from_numpy(values) if self.torch else values
         if self.torch:
-            if self.counters:
-                model.load_state_dict(self.counters, strict=False)
             model.zero_grad(set_to_none=True)
             model.train(training)
         return model
 
-    def layout(self, program):
+    def layout(self, program, job=None):
         tensors = [{"name": n, "shape": s or (1,), "trainable": n not in self.frozen} for n, s in self.shapes.items()]
+        if job and re.search(r"""\b(server|algorithm)["']? *:""", _job_text(job)):
+            for tensor in tensors:  # FedAvg needs no such key, and older sites do not know it
+                if tensor["name"] in self.buffers:
+                    tensor["buffer"] = True
         return {"program": program, "tensors": tensors}
 
     def save(self, directory, program):
@@ -287,16 +343,23 @@ def _noisy(data, deviation, random):
 class Task:
     """One training at one site: `site`, `round`, `seed`, `learning_rate`, `batch_size`, `steps`, and the whole `job`."""
 
-    def __init__(self, site, job, order, data, steps, progress):
+    def __init__(self, site, job, order, data, steps, progress, single_rows=True):
         self.site, self.job, self.steps, self.batch_size = site, job, steps, job["local"]["batch-size"]
         self.round, self.seed, self.learning_rate = order["round"], order["seed"], order["learning-rate"]
-        self._data, self._progress = data, progress
+        self._data, self._progress, self._single_rows = data, progress, single_rows
+
+    def _epoch(self, rows):
+        batches = [rows[at : at + self.batch_size] for at in range(0, len(rows), self.batch_size)]
+        if not self._single_rows and len(batches[-1]) == 1 < len(batches[0]):  # batch norm cannot train on one row
+            both = rows[-self.batch_size - 1 :]
+            batches[-2:] = both[: (len(both) + 1) // 2], both[-max(2, len(both) // 2) :]
+        return batches
 
     def batches(self):
         """The job's steps or epochs over this site's data. Each epoch has a new order."""
         count, order = _count(self._data), _numpy().random.default_rng(self.seed)
         epochs = map(order.permutation, itertools.repeat(count))
-        batches = (rows[at : at + self.batch_size] for rows in epochs for at in range(0, count, self.batch_size))
+        batches = itertools.chain.from_iterable(map(self._epoch, epochs))
         for step, rows in zip(range(self.steps), batches):
             self.progress(step)
             batch = _take(self._data, rows)
@@ -350,7 +413,8 @@ class _Pipes:
     def plan(self, body):
         self.job, self.tensors, self.site = body["job"], body["tensors"], body.get("site", {}).get("name")
         offered = {tensor["name"]: tuple(tensor["shape"]) for tensor in self.tensors}
-        if offered != {name: shape or (1,) for name, shape in self.model.shapes.items()}:
+        constant = self.model.buffers - offered.keys()
+        if offered != {name: shape or (1,) for name, shape in self.model.shapes.items() if name not in constant}:
             raise Refused("the job's tensors are not those of this trainer's model")
         self.training, self.held_out = self.shares(self.job, body.get("site"))
         noise = {"noisy": True} if "noise" in body.get("site", {}) else {}
@@ -371,11 +435,20 @@ class _Pipes:
         old = self.parameters()
         model = self.model.holding(old, training=True)
         _seed(order["seed"])
-        task = Task(self.site, self.job, order, self.training, self.steps, self.progress)
-        loss = self.model.trainer.train(model, self.training, task)
+        task = Task(self.site, self.job, order, self.training, self.steps, self.progress, not self.model.torch)
+        try:
+            loss = self.model.trainer.train(model, self.training, task)
+        except ValueError as failure:
+            if "more than 1 value per channel" not in str(failure):
+                raise
+            raise Error(
+                "batch norm cannot train on a batch of one row: a site needs 2 training rows, local.batch-size must"
+                " be 2 or more, and a DataLoader of your own needs drop_last=True"
+            ) from failure
         if isinstance(loss, type(model)) and (not isinstance(loss, dict) or loss.keys() == model.keys()):
             model, loss = loss, None
         new = self.model.arrays(model)
+        self.model.require_constant(model, old)
         with open(self.files["update"], "r+b") as update:
             for name in (tensor["name"] for tensor in self.tensors if tensor["trainable"]):
                 update.write((new[name] - old[name]).tobytes())
@@ -630,15 +703,20 @@ class Federation:
         if trainer is not None:
             with _repeatable(1):
                 model = _Model(trainer, 0)
-            block = {"external": model.layout(_program(trainer))}
+            block = {"external": model.layout(_program(trainer), job)}
             if not (isinstance(job, dict) and "initial-weights" in _keys(job).get("model", {})):
-                for tensor, values in zip(block["external"]["tensors"], model.arrays(model.first).values()):
+                with _repeatable(1):
+                    other = _Model(trainer, 1) if model.buffers else model
+                tensors, redrawn = block["external"]["tensors"], other.arrays(other.first)
+                for tensor, values in zip(list(tensors), model.arrays(model.first).values()):
                     if not tensor["trainable"]:
                         raise Error(
                             f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/python.md"
                         )
                     if (values == 1).all():
                         tensor["initial"] = "ones"
+                    elif values.any() and tensor["name"] in model.buffers and (values == redrawn[tensor["name"]]).all():
+                        tensors.remove(tensor)  # a mask or a table must not be drawn: each site keeps its own
                     elif values.any():
                         tensor["deviation"] = float(f"{(values**2).mean() ** 0.5:.3g}")
                 print("The first weights are drawn anew. tributary.save keeps pretrained ones.", file=sys.stderr)
@@ -1095,7 +1173,7 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
                     simulation.out = Path(undo.enter_context(_scratch("/dev/shm")))
             options["initial_weights"] = Path(scratch, "first")
             first = model.save(options["initial_weights"], digest.hexdigest())
-            block = {"external": model.layout(digest.hexdigest()), "initial-weights": first}
+            block = {"external": model.layout(digest.hexdigest(), job), "initial-weights": first}
         options["job"] = Path(scratch, "job")
         cohort = {"cohort": options["sites"]} if "sites" in options else {}
         options["job"].write_text(_job_text(job, block, name="simulation", rounds=10, round=cohort), encoding="utf-8")

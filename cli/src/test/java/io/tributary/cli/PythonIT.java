@@ -61,6 +61,11 @@ class PythonIT {
   }
 
   @Test
+  void modulesOfEveryKindAreTrainedRightly() throws Exception {
+    python("torch", "unittest", "test_modules");
+  }
+
+  @Test
   void theNotebookRunsFromTopToBottom() throws Exception {
     assertThat(
             python(
