@@ -2,17 +2,10 @@ package io.tributary.training.decode;
 
 import io.tributary.training.tokens.SpecialTokens;
 import io.tributary.training.tokens.TextTokenizer;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Any tokenizer, as generation sees it. It stays its opener's to close. */
 public final class TokenizerText implements TokenText {
-  /** Tokens before a text that are decoded with it: spaces and joints depend on neighbours. */
-  private static final int LOOK_BACK = 8;
-
-  /** A character is whole after so many tokens, or will never be. */
-  private static final int LONGEST_CHARACTER = 4;
-
   private final TextTokenizer tokenizer;
   private final int vocabulary;
 
@@ -33,13 +26,22 @@ public final class TokenizerText implements TokenText {
 
   @Override
   public int[] prompt(String text) {
-    int[] tokens = joined(tokenizer.prefix(), tokenizer.encode(text));
+    int[] typed = tokenizer.encode(text);
+    int[] prefix = tokenizer.prefix(); // a prompt in a chat format has it already
+    int[] tokens = holds(typed, 0, prefix) ? typed : joined(prefix, typed);
     return tokens.length == 0 ? start() : tokens;
   }
 
   @Override
   public int[] source(String text) {
-    return joined(prompt(text), tokenizer.suffix());
+    int[] tokens = prompt(text);
+    int[] suffix = tokenizer.suffix();
+    return holds(tokens, tokens.length - suffix.length, suffix) ? tokens : joined(tokens, suffix);
+  }
+
+  private static boolean holds(int[] tokens, int at, int[] part) {
+    return tokens.length >= part.length
+        && Arrays.equals(tokens, at, at + part.length, part, 0, part.length);
   }
 
   private static int[] joined(int[] first, int[] second) {
@@ -75,47 +77,6 @@ public final class TokenizerText implements TokenText {
 
   @Override
   public Reader read(int[] before) {
-    int[] last = Arrays.copyOfRange(before, Math.max(0, before.length - LOOK_BACK), before.length);
-    return new Window(last, last.length);
-  }
-
-  /**
-   * Decodes the last tokens twice, without and with the new ones: what is more is what they add.
-   * Tokens that end within a character wait for the others.
-   */
-  private final class Window implements Reader {
-    private int[] tokens;
-    private int read;
-
-    Window(int[] tokens, int read) {
-      this.tokens = tokens;
-      this.read = read;
-    }
-
-    @Override
-    public byte[] next(int token) {
-      tokens = Arrays.copyOf(tokens, tokens.length + 1);
-      tokens[tokens.length - 1] = token;
-      String known = tokenizer.text(Arrays.copyOf(tokens, read));
-      String all = tokenizer.text(tokens);
-      boolean cut = all.endsWith("\uFFFD") && tokens.length - read < LONGEST_CHARACTER;
-      if (cut) {
-        return new byte[0];
-      }
-      tokens = Arrays.copyOfRange(tokens, Math.max(0, tokens.length - LOOK_BACK), tokens.length);
-      read = tokens.length;
-      int same = 0;
-      while (same < known.length()
-          && same < all.length()
-          && known.charAt(same) == all.charAt(same)) {
-        same++;
-      }
-      return all.substring(same).getBytes(StandardCharsets.UTF_8);
-    }
-
-    @Override
-    public Reader copy() {
-      return new Window(tokens, read);
-    }
+    return new TokenReader(tokenizer, before);
   }
 }

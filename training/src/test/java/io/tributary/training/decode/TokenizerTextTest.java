@@ -107,4 +107,14 @@ class TokenizerTextTest {
       assertThatThrownBy(() -> text.prompt("")).hasMessageContaining("the prompt is empty");
     }
   }
+
+  @Test
+  void specialTokensThatAPromptHasAreNotAddedAgain() throws IOException {
+    try (TextTokenizer llama = open(TokenizerFiles.SENTENCE_PIECE);
+        TextTokenizer bert = open(TokenizerFiles.WORD_PIECE)) {
+      assertThat(new TokenizerText(llama, 9).prompt("<s>a")).containsExactly(1, 8);
+      assertThat(new TokenizerText(llama, 9).prompt("a<s>")).containsExactly(1, 8, 1);
+      assertThat(new TokenizerText(bert, 9).source("[CLS] a [SEP]")).containsExactly(2, 4, 3);
+    }
+  }
 }
