@@ -147,7 +147,7 @@ final class GenerateCommand extends Verb {
     TextGenerator.Generation generation;
     GenerationDisplay display =
         new GenerationDisplay(System.out, texts, output == OutputFormat.JSON);
-    try (TextTokenizer words = tokenizer(description.textConfig())) {
+    try (TextTokenizer words = tokenizer(description)) {
       TextGenerator generator = generator(directory, description, words);
       generation = Usage.checked(() -> generator.generate(texts, settings, display.listener()));
     }
@@ -160,7 +160,8 @@ final class GenerateCommand extends Verb {
   }
 
   /** The model's tokenizer, which must be the one that it was made for. */
-  private TextTokenizer tokenizer(TextModelConfig config) {
+  private TextTokenizer tokenizer(ModelDescription description) {
+    TextModelConfig config = description.textConfig();
     Path file = tokenizer == null ? model.resolve(PretrainedModel.TOKENIZER_FILE) : tokenizer;
     Usage.require(
         tokenizer == null || config.base() == null,
@@ -170,7 +171,7 @@ final class GenerateCommand extends Verb {
         && !Files.exists(file)) {
       throw failed(file + " is missing: give the model's tokenizer.json by --tokenizer", null);
     }
-    return BaseTokenizers.open(config, file);
+    return BaseTokenizers.open(description, file);
   }
 
   private TextGenerator generator(

@@ -38,6 +38,14 @@ public final class ModelDirectory {
   /** Name of the tokenizer of a model that reads no plain bytes. */
   public static final String TOKENIZER_FILE = "tokenizer.json";
 
+  /** Hugging Face's files beside a tokenizer that state its special tokens and chat template. */
+  public static final List<String> TOKENIZER_SETTINGS =
+      List.of(
+          "generation_config.json",
+          "tokenizer_config.json",
+          "special_tokens_map.json",
+          "chat_template.jinja");
+
   static final String FETCH_AGAIN =
       "fetch the model again (a client does that when it starts, if this directory under finished/"
           + " is gone)";
@@ -164,9 +172,19 @@ public final class ModelDirectory {
   public void copyTokenizerTo(ModelDirectory other) throws IOException {
     Path tokenizer = directory.resolve(TOKENIZER_FILE);
     if (Files.isRegularFile(tokenizer)) {
-      DurableFiles.write(
-          other.directory.resolve(TOKENIZER_FILE), out -> Files.copy(tokenizer, out));
+      other.takeTokenizer(tokenizer);
     }
+  }
+
+  /** Copies a tokenizer here, with the {@link #TOKENIZER_SETTINGS} beside it. */
+  public void takeTokenizer(Path tokenizer) throws IOException {
+    for (String name : TOKENIZER_SETTINGS) {
+      Path settings = tokenizer.resolveSibling(name);
+      if (Files.isRegularFile(settings)) {
+        DurableFiles.write(directory.resolve(name), out -> Files.copy(settings, out));
+      }
+    }
+    DurableFiles.write(directory.resolve(TOKENIZER_FILE), out -> Files.copy(tokenizer, out));
   }
 
   /** Whether the description is there, whole, and names these weights. */

@@ -7,6 +7,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -35,6 +36,19 @@ public final class NewModelDirectory {
       float[] weights,
       Map<String, byte[]> beside)
       throws IOException {
+    return write(directory, run, round, config, weights, beside, null);
+  }
+
+  /** The same with the names of a text classifier's classes, or null. */
+  public static String write(
+      Path directory,
+      String run,
+      int round,
+      ModelConfig config,
+      float[] weights,
+      Map<String, byte[]> beside,
+      List<String> classes)
+      throws IOException {
     NewTarget.directory(
         directory,
         unfinished -> {
@@ -45,7 +59,7 @@ public final class NewModelDirectory {
           for (Map.Entry<String, byte[]> file : beside.entrySet()) {
             DurableFiles.write(unfinished.resolve(file.getKey()), file.getValue());
           }
-          model.describe(ModelDescription.of(run, round, digest, config));
+          model.describe(ModelDescription.of(run, round, digest, config).naming(classes));
         });
     return new ModelDirectory(directory).description().digest();
   }

@@ -95,6 +95,23 @@ public final class StartingWeights implements WeightStream, Closeable {
     }
   }
 
+  /**
+   * Checks that no class of a trained head would get the logit of another; null is no names.
+   *
+   * @throws IllegalArgumentException naming both orders
+   */
+  public static void requireSameOrder(List<String> classes, List<String> source) {
+    if (classes != null
+        && source != null
+        && classes.stream()
+            .anyMatch(
+                name -> source.contains(name) && source.indexOf(name) != classes.indexOf(name))) {
+      throw new IllegalArgumentException(
+          "data.classes is %s but the head of the model it starts from answers %s: state that order"
+              .formatted(classes, source));
+    }
+  }
+
   private static void requireSameText(TextModelConfig model, TextModelConfig source) {
     requireEqual(
         "base.digest",

@@ -51,7 +51,7 @@ final class GgufModel implements Plan {
               + " but --format gguf writes Llama's only: use --format safetensors");
     }
     TransformerConfig transformer = (TransformerConfig) config;
-    if (!TokenizerChoice.of(transformer, tokenizer).builtIn()) {
+    if (!TokenizerChoice.of(transformer, tokenizer, false).builtIn()) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           "model.tokenizer is "

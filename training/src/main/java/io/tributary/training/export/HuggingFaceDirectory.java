@@ -12,6 +12,7 @@ import io.tributary.training.export.ModelExport.Plan;
 import io.tributary.training.mapping.BertTensors;
 import io.tributary.training.mapping.Gpt2Tensors;
 import io.tributary.training.mapping.LlamaTensors;
+import io.tributary.training.pretrained.ClassNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,20 +38,27 @@ final class HuggingFaceDirectory implements Plan {
   private final TransformerConfig config;
   private final WeightType type;
   private final TokenizerChoice tokenizer;
+  private final List<String> classes; // null if they have no names
 
   private HuggingFaceDirectory(
-      Twin twin, TransformerConfig config, WeightType type, TokenizerChoice tokenizer) {
+      Twin twin,
+      TransformerConfig config,
+      WeightType type,
+      TokenizerChoice tokenizer,
+      List<String> classes) {
+    this.classes = classes;
     this.twin = twin;
     this.config = config;
     this.type = type;
     this.tokenizer = tokenizer;
   }
 
-  static Plan plan(ModelConfig config, WeightType type, Path tokenizer) {
+  static Plan plan(
+      ModelConfig config, WeightType type, Path tokenizer, List<String> classes, boolean trained) {
     Twin twin = Twin.of(config);
     TransformerConfig transformer = (TransformerConfig) config;
     return new HuggingFaceDirectory(
-        twin, transformer, type, TokenizerChoice.of(transformer, tokenizer));
+        twin, transformer, type, TokenizerChoice.of(transformer, tokenizer, trained), classes);
   }
 
   /** The tensors of a family's file as views of our vector. */
@@ -83,7 +91,11 @@ final class HuggingFaceDirectory implements Plan {
     DurableFiles.write(
         directory.resolve("model.safetensors"),
         out -> SafetensorsOutput.write(out, tensors(twin, config, weights), type));
-    write(directory.resolve("config.json"), HuggingFaceSettings.of(twin, config, tokenizer, type));
+    Map<String, Object> settings = HuggingFaceSettings.of(twin, config, tokenizer, type);
+    if (!config.head().languageModel()) {
+      settings.putAll(ClassNames.keys(classes, config.head().classes()));
+    }
+    write(directory.resolve("config.json"), settings);
     DurableFiles.write(directory.resolve(TokenizerChoice.FILE), tokenizer.file());
     write(
         directory.resolve("tokenizer_config.json"),

@@ -57,13 +57,24 @@ public final class ModelExport {
    */
   public static ModelExport plan(
       String name, ModelConfig config, Format format, WeightType type, Path tokenizer) {
+    return plan(name, config, format, type, tokenizer, null, false);
+  }
+
+  private static ModelExport plan(
+      String name,
+      ModelConfig config,
+      Format format,
+      WeightType type,
+      Path tokenizer,
+      List<String> classes,
+      boolean trained) {
     if (config.base() != null) {
-      return tuned((TransformerConfig) config, null, format, type);
+      return tuned((TransformerConfig) config, classes, format, type);
     }
     ModelConfig plain = adapted(config) ? LoraMerge.merged((TransformerConfig) config) : config;
     Plan plan =
         switch (format) {
-          case SAFETENSORS -> HuggingFaceDirectory.plan(plain, type, tokenizer);
+          case SAFETENSORS -> HuggingFaceDirectory.plan(plain, type, tokenizer, classes, trained);
           case GGUF -> GgufModel.plan(name, plain, type, tokenizer);
           case PEFT ->
               throw UserErrorException.usage(
@@ -74,12 +85,11 @@ public final class ModelExport {
     return new ModelExport(config, plan);
   }
 
-  /** The same of a described model, whose classes keep their names where it has a base. */
+  /** The same of a described model, whose classes keep their names. */
   public static ModelExport plan(
       ModelDescription model, Format format, WeightType type, Path tokenizer) {
-    return model.config().base() == null
-        ? plan(model.run(), model.config(), format, type, tokenizer)
-        : tuned(model.model(), model.classes(), format, type);
+    return plan(
+        model.run(), model.config(), format, type, tokenizer, model.classes(), model.round() > 0);
   }
 
   private static ModelExport tuned(

@@ -3,6 +3,7 @@ package io.tributary.training.export;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.pretrained.TokenizerSettings;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.SpecialTokens;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -25,20 +27,33 @@ final class TokenizerChoice {
   private final byte[] file;
   private final TokenizerFile facts;
   private final boolean builtIn;
+  private final List<Integer> ends;
+  private final Optional<Object> chatTemplate;
 
-  private TokenizerChoice(Path named, byte[] file, boolean builtIn) {
+  private TokenizerChoice() {
+    file = ByteVocabulary.file();
+    facts = TokenizerFile.of(Path.of(FILE), file);
+    builtIn = true;
+    ends = List.of(ByteTokenizer.END);
+    chatTemplate = Optional.empty();
+  }
+
+  private TokenizerChoice(byte[] file, TokenizerSettings settings) {
     this.file = file;
-    this.facts = TokenizerFile.of(named, file);
-    this.builtIn = builtIn;
+    facts = settings.tokenizer();
+    builtIn = false;
+    ends = settings.ends();
+    chatTemplate = settings.chatTemplate();
   }
 
   /**
    * Finds a model's tokenizer.
    *
    * @param file where it should be; not looked at if the model's tokens are bytes
+   * @param trained whether a job has trained the model
    * @throws UserErrorException when it is not there, or is another than the model's
    */
-  static TokenizerChoice of(TextModelConfig config, Path file) {
+  static TokenizerChoice of(TextModelConfig config, Path file, boolean trained) {
     if (config.tokenizer().equals(TextModelConfig.BYTES)) {
       if (config.vocabularySize() != ByteVocabulary.SIZE) {
         throw new UserErrorException(
@@ -49,7 +64,7 @@ final class TokenizerChoice {
                 + ByteVocabulary.SIZE
                 + " tokens for bytes");
       }
-      return new TokenizerChoice(Path.of(FILE), ByteVocabulary.file(), true);
+      return new TokenizerChoice();
     }
     if (!Files.exists(file)) {
       throw new UserErrorException(
@@ -59,18 +74,9 @@ final class TokenizerChoice {
               + config.tokenizer()
               + " by --tokenizer");
     }
-    TokenizerChoice choice = new TokenizerChoice(file, read(file), false);
-    if (!choice.facts.digest().equals(config.tokenizer())) {
-      throw new UserErrorException(
-          UserErrorException.Kind.REFUSED,
-          file
-              + " has "
-              + choice.facts.digest()
-              + " but the model was made for "
-              + config.tokenizer()
-              + ": use the tokenizer.json that came with the model");
-    }
-    return choice;
+    byte[] content = read(file);
+    TokenizerFile checked = TokenizerFile.of(file, content).requireDigest(file, config.tokenizer());
+    return new TokenizerChoice(content, new TokenizerSettings(file, checked, trained));
   }
 
   private static byte[] read(Path file) {
@@ -94,9 +100,9 @@ final class TokenizerChoice {
     return builtIn;
   }
 
-  /** Id of the token that ends a text, if there is one. */
-  Optional<Integer> end() {
-    return id(builtIn ? ByteTokenizer.END : facts.special().end());
+  /** Id of the token that ends a text, or a list of several, if there is any. */
+  Optional<Object> end() {
+    return ends.isEmpty() ? Optional.empty() : Optional.of(ends.size() == 1 ? ends.get(0) : ends);
   }
 
   /** Id of the token that begins a text, if there is one. */
@@ -129,11 +135,12 @@ final class TokenizerChoice {
     put(json, "mask_token", special.mask());
     put(json, parts ? "cls_token" : "bos_token", special.begin());
     put(json, parts ? "sep_token" : "eos_token", special.end());
+    chatTemplate.ifPresent(template -> json.put("chat_template", template));
     return json;
   }
 
   private void put(Map<String, Object> json, String key, int id) {
-    if (id != SpecialTokens.NONE) {
+    if (facts.added().containsKey(id)) {
       json.put(key, facts.added().get(id));
     }
   }

@@ -8,6 +8,7 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.tokens.SpecialTokens;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
@@ -82,11 +83,7 @@ record TunedDirectory(
       model.put("tie_word_embeddings", config.head().tied());
     } else {
       model.put("problem_type", "single_label_classification");
-      for (int id = 0; id < config.head().classes(); id++) {
-        String name = classes == null ? "LABEL_" + id : classes.get(id);
-        model.withObjectProperty("id2label").put(Integer.toString(id), name);
-        model.withObjectProperty("label2id").put(name, id);
-      }
+      model.setAll(ClassNames.keys(classes, config.head().classes()));
       files.remove("generation_config.json");
       if (config.causal()) {
         namePadding(base.tokenizer(), model, files);

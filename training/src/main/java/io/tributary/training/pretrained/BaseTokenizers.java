@@ -2,6 +2,7 @@ package io.tributary.training.pretrained;
 
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
@@ -21,6 +22,18 @@ public final class BaseTokenizers {
    */
   public static TextTokenizer open(TextModelConfig model, Path file) {
     return model.base() == null ? TextTokenizer.open(model, file) : open(model.base());
+  }
+
+  /** The same for generation: an imported model has its {@link TokenizerSettings}. */
+  public static TextTokenizer open(ModelDescription model, Path file) {
+    TextModelConfig config = model.textConfig();
+    if (config.base() != null || config.tokenizer().equals(TextModelConfig.BYTES)) {
+      return open(config, file);
+    }
+    TokenizerSettings settings =
+        new TokenizerSettings(
+            file, TokenizerFile.named(file, config.tokenizer()), model.round() > 0);
+    return HuggingFaceTextTokenizer.open(file, settings.tokenizer(), settings.ends());
   }
 
   private static TextTokenizer open(BaseModel base) {

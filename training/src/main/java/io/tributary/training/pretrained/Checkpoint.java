@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -162,9 +161,7 @@ public final class Checkpoint implements AutoCloseable {
             .contains(config.has("problem_type") ? config.text("problem_type") : "")) {
       return List.of();
     }
-    return LongStream.range(0, shape.get(0))
-        .mapToObj(id -> config.group("id2label").text(Long.toString(id), "LABEL_" + id))
-        .toList();
+    return ClassNames.of(config, Math.toIntExact(shape.get(0)));
   }
 
   boolean hasPooler() {

@@ -99,15 +99,23 @@ public final class PretrainedImport {
       Kind kind = kind(config, file);
       Optional<ClassifierFiles> classifier =
           options.head() == null ? ClassifierFiles.in(from) : Optional.empty();
-      return assemble(
-          config.path(),
-          file,
-          kind,
-          from.resolve(PretrainedModel.TOKENIZER_FILE),
-          files.read(SourceFiles.TOKENIZER),
-          name,
-          classifier.map(found -> found.in(options)).orElse(options),
-          classifier);
+      PretrainedModel model =
+          assemble(
+              config.path(),
+              file,
+              kind,
+              from.resolve(PretrainedModel.TOKENIZER_FILE),
+              files.read(SourceFiles.TOKENIZER),
+              name,
+              classifier.map(found -> found.in(options)).orElse(options),
+              classifier);
+      HeadRules head = model.config().head();
+      boolean generates =
+          head.kind() == HeadRules.Kind.CAUSAL_LM
+              && !model.config().tokenizer().equals(TextModelConfig.BYTES);
+      return model.with(
+          classifier.isPresent() ? ClassNames.stated(config, head.classes()).orElse(null) : null,
+          generates ? TokenizerSettings.keptOf(files) : Map.of());
     }
   }
 
@@ -162,7 +170,8 @@ public final class PretrainedImport {
         name,
         config,
         assembly.weights(),
-        builtIn ? Optional.empty() : Optional.of(tokenizerContent),
+        builtIn ? Map.of() : Map.of(PretrainedModel.TOKENIZER_FILE, tokenizerContent),
+        null,
         fresh,
         assembly.unused());
   }

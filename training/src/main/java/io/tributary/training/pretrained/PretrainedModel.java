@@ -8,7 +8,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.TreeMap;
 
 /** A model that came from elsewhere, in our parts and layout. */
 public final class PretrainedModel {
@@ -18,7 +18,8 @@ public final class PretrainedModel {
   private final String source;
   private final TransformerConfig config;
   private final float[] weights;
-  private final Optional<byte[]> tokenizer;
+  private final Map<String, byte[]> beside;
+  private final List<String> classes; // null if they have no names
   private final List<String> fresh;
   private final List<String> leftOut;
 
@@ -26,15 +27,24 @@ public final class PretrainedModel {
       String source,
       TransformerConfig config,
       float[] weights,
-      Optional<byte[]> tokenizer,
+      Map<String, byte[]> beside,
+      List<String> classes,
       List<String> fresh,
       List<String> leftOut) {
     this.source = source;
     this.config = config;
     this.weights = weights;
-    this.tokenizer = tokenizer;
+    this.beside = beside;
+    this.classes = classes;
     this.fresh = List.copyOf(fresh);
     this.leftOut = List.copyOf(leftOut);
+  }
+
+  /** The same with the names of its classes, and more files beside it. */
+  PretrainedModel with(List<String> names, Map<String, byte[]> files) {
+    Map<String, byte[]> all = new TreeMap<>(beside);
+    all.putAll(files);
+    return new PretrainedModel(source, config, weights, all, names, fresh, leftOut);
   }
 
   /** Its parts; {@code tokenizer} is the digest of the file that came with it, or bytes. */
@@ -67,11 +77,6 @@ public final class PretrainedModel {
    */
   public String write(Path directory) throws IOException {
     return NewModelDirectory.write(
-        directory,
-        "imported from " + source,
-        0,
-        config,
-        weights,
-        tokenizer.map(file -> Map.of(TOKENIZER_FILE, file)).orElse(Map.of()));
+        directory, "imported from " + source, 0, config, weights, beside, classes);
   }
 }

@@ -82,6 +82,15 @@ final class SourceFiles {
     return files;
   }
 
+  /** Only the settings that lie beside a tokenizer. */
+  static SourceFiles beside(Path tokenizer) {
+    SourceFiles files = new SourceFiles(tokenizer.resolveSibling(""));
+    ModelDirectory.TOKENIZER_SETTINGS.stream()
+        .filter(name -> Files.exists(files.path(name)))
+        .forEach(files::add);
+    return files;
+  }
+
   private void add(String name) {
     Path file = place.resolve(name);
     if (!Files.isRegularFile(file)) {

@@ -54,8 +54,13 @@ final class StatedTokens {
 
   /** The checked tokenizer, with the stated tokens in place of the guessed ones. */
   static TokenizerFile tokenizer(SourceFiles files) {
-    TokenizerFile file =
-        TokenizerFile.of(files.path(SourceFiles.TOKENIZER), files.read(SourceFiles.TOKENIZER));
+    return tokenizer(
+        files,
+        TokenizerFile.of(files.path(SourceFiles.TOKENIZER), files.read(SourceFiles.TOKENIZER)));
+  }
+
+  /** The same of a tokenizer that has been read. */
+  static TokenizerFile tokenizer(SourceFiles files, TokenizerFile file) {
     BiFunction<String, Integer, Integer> stated =
         (role, guess) -> ids(files, file, role).stream().findFirst().orElse(guess);
     SpecialTokens named = file.special();

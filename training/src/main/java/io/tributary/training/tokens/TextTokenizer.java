@@ -4,6 +4,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TextModelConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Turns text into token ids and back. All sites of a job must use the same one: its {@link #digest}
@@ -66,19 +67,7 @@ public interface TextTokenizer extends AutoCloseable {
     if (config.tokenizer().equals(TextModelConfig.BYTES)) {
       return new ByteTokenizer();
     }
-    TextTokenizer tokenizer = HuggingFaceTextTokenizer.open(file);
-    if (!tokenizer.digest().equals(config.tokenizer())) {
-      String digest = tokenizer.digest();
-      tokenizer.close();
-      throw new UserErrorException(
-          UserErrorException.Kind.REFUSED,
-          file
-              + " has "
-              + digest
-              + " but the model was made for "
-              + config.tokenizer()
-              + ": use the tokenizer.json that came with the model");
-    }
-    return tokenizer;
+    return HuggingFaceTextTokenizer.open(
+        file, TokenizerFile.named(file, config.tokenizer()), List.of());
   }
 }

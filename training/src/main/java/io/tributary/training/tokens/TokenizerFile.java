@@ -135,6 +135,22 @@ public record TokenizerFile(
         digest(bytes));
   }
 
+  /** Reads and checks a file, which must be the one that a model names by its digest. */
+  public static TokenizerFile named(Path file, String digest) {
+    return read(file).requireDigest(file, digest);
+  }
+
+  /** Returns this tokenizer, if it is the one that a model was made for. */
+  public TokenizerFile requireDigest(Path file, String wanted) {
+    if (!digest.equals(wanted)) {
+      throw new UserErrorException(
+          UserErrorException.Kind.REFUSED,
+          "%s has %s but the model was made for %s: use the tokenizer.json that came with the model"
+              .formatted(file, digest, wanted));
+    }
+    return this;
+  }
+
   static UserErrorException failed(Path file, String what, Throwable cause) {
     return new UserErrorException(
         UserErrorException.Kind.FAILED, file + ": the tokenizer cannot be used: " + what, cause);
