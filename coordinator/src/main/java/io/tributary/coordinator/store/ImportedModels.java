@@ -65,16 +65,17 @@ public final class ImportedModels {
     if (job.model().base() != null) {
       new HomeBases(home).require(job.model().base());
     }
-    requireInitialWeights(job);
+    requireInitialWeights(job, job.data().classes());
   }
 
-  private void requireInitialWeights(JobSpec job) {
+  private void requireInitialWeights(JobSpec job, List<String> classes) {
     if (job.model().initialWeights() != null) {
       ModelDirectory model = find(job);
       try {
         ModelConfig source = model.description().config();
         StartingWeights.requireFit(job.modelConfig().layout(), source.layout());
         StartingWeights.requireSameMeaning(job.modelConfig(), source);
+        StartingWeights.requireSameOrder(classes, model.description().classes());
       } catch (IllegalArgumentException e) {
         throw new UserErrorException(
             Kind.USAGE, "model.initial-weights do not fit: " + e.getMessage(), e);
@@ -93,7 +94,7 @@ public final class ImportedModels {
       ModelDirectory.write(unsealed, new InitialWeights(layout, job.seed()));
       return;
     }
-    requireInitialWeights(job);
+    requireInitialWeights(job, null); // a job that was once accepted can be replayed
     ModelDirectory model = find(job);
     ModelDescription description = model.description();
     Layout source = description.config().layout();

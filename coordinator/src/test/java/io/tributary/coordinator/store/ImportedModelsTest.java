@@ -7,8 +7,10 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,6 +120,33 @@ class ImportedModelsTest {
                 "initial-weights: "
                     + digest
                     + ", attention: {pattern: local, window: 4}, tuning: {kind: lora, rank: 2}"));
+  }
+
+  @Test
+  void aTrainedHeadKeepsTheOrderOfItsClasses() throws IOException {
+    ModelConfig config = classifier("", "[yes, no]").modelConfig();
+    String digest =
+        NewModelDirectory.write(
+            home.resolve("imported/mine"),
+            "first",
+            1,
+            config,
+            InitialWeights.create(config.layout(), 1),
+            Map.of(),
+            List.of("urgent", "later"));
+    String start = ", initial-weights: " + digest;
+    ImportedModels.of(home).require(classifier(start, "[urgent, later]"));
+    ImportedModels.of(home).require(classifier(start, "[ham, spam]"));
+    assertThatThrownBy(() -> ImportedModels.of(home).require(classifier(start, "[later, urgent]")))
+        .hasMessageContaining("answers [urgent, later]: state that order");
+  }
+
+  private static JobSpec classifier(String more, String classes) {
+    return job(
+        "stack: encoder, head: {kind: classification, classes: 2}"
+            + more
+            + "}, data: {classes: "
+            + classes);
   }
 
   private String imported(TextModelConfig config, float[] weights) throws IOException {
