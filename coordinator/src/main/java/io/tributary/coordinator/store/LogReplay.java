@@ -19,6 +19,7 @@ import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tensor.Layout;
+import io.tributary.common.tensor.TensorSpec;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SpoolCipher;
@@ -112,13 +113,18 @@ public final class LogReplay {
   private Optional<Digest> stateBefore = Optional.empty(); // as the log names it
 
   private LogReplay(
-      JobDirectory directory, Ledger ledger, JobRow job, SpoolEncryption encryption, Path scratch) {
+      JobDirectory directory,
+      Ledger ledger,
+      JobRow job,
+      SpoolEncryption encryption,
+      Path scratch,
+      Layout layout) {
     this.directory = directory;
     this.ledger = ledger;
     this.job = job;
     this.encryption = encryption;
     this.scratch = new ModelDirectory(scratch);
-    this.layout = job.spec().updateLayout();
+    this.layout = layout;
     this.stateValues = job.spec().serverStateValues();
     this.fold =
         new ModelAggregator(
@@ -145,10 +151,32 @@ public final class LogReplay {
    */
   public static List<Round> replay(
       JobDirectory directory, Ledger ledger, JobRow job, SpoolEncryption encryption, Path scratch) {
+    Layout layout = job.spec().updateLayout();
+    List<Round> rounds = replay(directory, ledger, job, encryption, scratch, layout);
+    // Releases up to b3dad301 stepped batch norm's statistics like parameters.
+    Layout stepped = layout.withRoles(tensor -> TensorSpec.Role.PARAMETER);
+    if (stepped.equals(layout) || !differs(rounds)) {
+      return rounds;
+    }
+    List<Round> older = replay(directory, ledger, job, encryption, scratch, stepped);
+    return differs(older) ? rounds : older;
+  }
+
+  private static boolean differs(List<Round> rounds) {
+    return rounds.stream().anyMatch(round -> round.outcome() == Round.Outcome.DIFFERENT);
+  }
+
+  private static List<Round> replay(
+      JobDirectory directory,
+      Ledger ledger,
+      JobRow job,
+      SpoolEncryption encryption,
+      Path scratch,
+      Layout layout) {
     try {
       DurableFiles.createOwnerOnlyDirectories(scratch);
       Path own = Files.createTempDirectory(scratch, "replay");
-      LogReplay replay = new LogReplay(directory, ledger, job, encryption, own);
+      LogReplay replay = new LogReplay(directory, ledger, job, encryption, own, layout);
       try {
         return replay.all();
       } finally {

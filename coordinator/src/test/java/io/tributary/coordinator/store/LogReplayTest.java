@@ -218,6 +218,30 @@ class LogReplayTest {
             round -> assertThat(round.outcome()).as(round.detail()).isEqualTo(Outcome.REPRODUCED));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", ", buffer: false"})
+  void reproducesAveragedStatisticsAndThoseThatAnOlderReleaseHasStepped(String trainedAs)
+      throws IOException {
+    run = withStatistics(trainedAs);
+    train();
+    run = withStatistics("");
+    assertThat(replay()).hasSize(4).allMatch(round -> round.outcome() == Outcome.REPRODUCED);
+  }
+
+  private static JobRow withStatistics(String keys) {
+    return Samples.runOf(
+        JobSpec.fromYaml(
+            """
+            name: sample
+            rounds: 3
+            model: {external: {program: %s, tensors: [{name: running_mean, shape: [%s]%s}]}}
+            local: {learning-rate: 0.1, steps: 1}
+            round: {cohort: 2}
+            server: {optimizer: momentum}
+            """
+                .formatted("a".repeat(64), Samples.values(), keys)));
+  }
+
   @Test
   void readsUpdatesInTheEncodingOfTheirJob() throws IOException {
     JobSpec job = Samples.JOB.withUpdate(new UpdateRules(2.0, null, null, new Float16Encoding()));
