@@ -14,7 +14,6 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingDivergedException;
@@ -28,7 +27,6 @@ import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -240,9 +238,7 @@ public final class ModelTrainer implements LocalTrainer {
         && watch != null
         && watch.tokenizer() != null
         && text.tokenizer().equals(data.get(0).tokenizer())) {
-      DurableFiles.write(
-          directory.resolve(ModelDirectory.TOKENIZER_FILE),
-          out -> Files.copy(watch.tokenizer(), out));
+      new ModelDirectory(directory).takeTokenizer(watch.tokenizer());
     }
   }
 
