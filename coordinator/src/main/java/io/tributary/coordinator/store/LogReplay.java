@@ -106,35 +106,32 @@ public final class LogReplay {
   private final SpoolEncryption encryption;
   private final ModelDirectory scratch;
   private final Layout layout;
-  private final ModelAggregator fold;
-  private final ModelAggregator unchecked; // as release b3dad301 has folded
+  private final ModelAggregator current;
+
+  /** Releases up to b3dad301 checked no large claims, and stepped buffers like parameters. */
+  private final ModelAggregator released;
 
   private final long stateValues;
   private Optional<Digest> stateBefore = Optional.empty(); // as the log names it
 
   private LogReplay(
-      JobDirectory directory,
-      Ledger ledger,
-      JobRow job,
-      SpoolEncryption encryption,
-      Path scratch,
-      Layout layout) {
+      JobDirectory directory, Ledger ledger, JobRow job, SpoolEncryption encryption, Path scratch) {
     this.directory = directory;
     this.ledger = ledger;
     this.job = job;
     this.encryption = encryption;
     this.scratch = new ModelDirectory(scratch);
-    this.layout = layout;
+    this.layout = job.spec().updateLayout();
     this.stateValues = job.spec().serverStateValues();
-    this.fold =
+    this.current =
         new ModelAggregator(
             layout,
             job.spec().fixedPoint(),
             CheckedMean.of(job.spec().aggregator(), job.spec().local()),
             job.spec().update().encoding());
-    this.unchecked =
+    this.released =
         new ModelAggregator(
-            layout,
+            layout.withRoles(tensor -> TensorSpec.Role.PARAMETER),
             job.spec().fixedPoint(),
             job.spec().aggregator(),
             job.spec().update().encoding());
@@ -151,32 +148,10 @@ public final class LogReplay {
    */
   public static List<Round> replay(
       JobDirectory directory, Ledger ledger, JobRow job, SpoolEncryption encryption, Path scratch) {
-    Layout layout = job.spec().updateLayout();
-    List<Round> rounds = replay(directory, ledger, job, encryption, scratch, layout);
-    // Releases up to b3dad301 stepped batch norm's statistics like parameters.
-    Layout stepped = layout.withRoles(tensor -> TensorSpec.Role.PARAMETER);
-    if (stepped.equals(layout) || !differs(rounds)) {
-      return rounds;
-    }
-    List<Round> older = replay(directory, ledger, job, encryption, scratch, stepped);
-    return differs(older) ? rounds : older;
-  }
-
-  private static boolean differs(List<Round> rounds) {
-    return rounds.stream().anyMatch(round -> round.outcome() == Round.Outcome.DIFFERENT);
-  }
-
-  private static List<Round> replay(
-      JobDirectory directory,
-      Ledger ledger,
-      JobRow job,
-      SpoolEncryption encryption,
-      Path scratch,
-      Layout layout) {
     try {
       DurableFiles.createOwnerOnlyDirectories(scratch);
       Path own = Files.createTempDirectory(scratch, "replay");
-      LogReplay replay = new LogReplay(directory, ledger, job, encryption, own, layout);
+      LogReplay replay = new LogReplay(directory, ledger, job, encryption, own);
       try {
         return replay.all();
       } finally {
@@ -220,7 +195,17 @@ public final class LogReplay {
     }
   }
 
+  /** A job may have been upgraded between any two rounds. */
   private Round one(LogEntry entry) throws IOException {
+    Round round = one(entry, current);
+    if (round.outcome() != Round.Outcome.DIFFERENT) {
+      return round;
+    }
+    Round older = one(entry, released);
+    return older.outcome() == Round.Outcome.REPRODUCED ? older : round;
+  }
+
+  private Round one(LogEntry entry, ModelAggregator fold) throws IOException {
     String expected = entry.resultDigest().hex();
     Optional<String> counted = Optional.empty();
     try {
@@ -238,9 +223,6 @@ public final class LogReplay {
       } else {
         List<FoldInput> inputs = inputs(entry);
         FoldCounts counts = fold.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry));
-        if (countedOtherwise(entry, counts).isPresent()) {
-          counts = unchecked.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry));
-        }
         counted = countedOtherwise(entry, counts);
       }
       String actual = scratch.seal(scratch.unsealedFile(NEXT), layout.parameterCount());
