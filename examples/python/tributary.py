@@ -221,6 +221,10 @@ class _Model:
                 tensors[name] = vars(model)[name] = _numpy().asarray(value)
         return tensors
 
+    def takes_one_row(self):
+        """Batch norm cannot. A layer of the user's own is taken for one if the model has buffers."""
+        return not self.torch or not (self.buffers or any(hasattr(m, "running_mean") for m in self.first.modules()))
+
     def _float32(self, tensor):
         return _numpy().asarray(tensor.cpu().float() if self.torch else tensor, "<f4")
 
@@ -270,8 +274,8 @@ class _Model:
     def layout(self, program, job=None):
         tensors = [{"name": n, "shape": s or (1,), "trainable": n not in self.frozen} for n, s in self.shapes.items()]
         if job and re.search(r"""\b(server|algorithm)["']? *:""", _job_text(job)):
-            for tensor in tensors:  # FedAvg needs no such key, and older sites do not know it
-                if tensor["name"] in self.buffers:
+            for tensor in tensors:  # FedAvg and batch norm need no such key, and older sites do not know it
+                if tensor["name"] in self.buffers and not tensor["name"].endswith((".running_mean", ".running_var")):
                     tensor["buffer"] = True
         return {"program": program, "tensors": tensors}
 
@@ -435,7 +439,7 @@ class _Pipes:
         old = self.parameters()
         model = self.model.holding(old, training=True)
         _seed(order["seed"])
-        task = Task(self.site, self.job, order, self.training, self.steps, self.progress, not self.model.torch)
+        task = Task(self.site, self.job, order, self.training, self.steps, self.progress, self.model.takes_one_row())
         try:
             loss = self.model.trainer.train(model, self.training, task)
         except ValueError as failure:
