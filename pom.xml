@@ -36,14 +36,16 @@
     <lint.extra/>
     <jvm.native.access/>
 
-    <netty.version>4.2.18.Final</netty.version>
-    <netty.tcnative.version>2.0.84.Final</netty.tcnative.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
-    <jackson.version>2.20.1</jackson.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.5.38</logback.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <netty.tcnative.version>2.0.86.Final</netty.tcnative.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <!-- The code that 4.37 generates fails -Werror. A newer runtime runs older code. -->
+    <protoc.version>4.36.2</protoc.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <jackson.version>2.23.1</jackson.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- Two thirds of the compiler's time. The launcher of a checkout leaves it out by another harmless option. -->
     <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</javac.checks>
@@ -64,13 +66,13 @@
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.4.1</archunit.version>
-    <sqlite.version>3.53.0.0</sqlite.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
     <commons.csv.version>1.14.1</commons.csv.version>
     <commons.compress.version>1.28.0</commons.compress.version>
-    <jsoup.version>1.21.2</jsoup.version>
+    <jsoup.version>1.24.1</jsoup.version>
     <micrometer.version>1.18.1</micrometer.version>
     <jmh.version>1.37</jmh.version>
-    <djl.version>0.38.0</djl.version>
+    <djl.version>0.40.0</djl.version>
     <onnxruntime.version>1.23.2</onnxruntime.version>
     <llama.version>4.2.0</llama.version>
     <minilm.version>1.11.0-beta19</minilm.version>
@@ -203,7 +205,7 @@
         <!-- Commons Compress needs a newer one than ND4J asks for. -->
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-lang3</artifactId>
-        <version>3.18.0</version>
+        <version>3.22.0</version>
       </dependency>
       <dependency>
         <groupId>org.jsoup</groupId>
@@ -214,12 +216,33 @@
       <dependency>
         <groupId>commons-codec</groupId>
         <artifactId>commons-codec</artifactId>
-        <version>1.19.0</version>
+        <version>1.23.0</version>
       </dependency>
       <dependency>
         <groupId>commons-io</groupId>
         <artifactId>commons-io</artifactId>
-        <version>2.20.0</version>
+        <version>2.22.0</version>
+      </dependency>
+      <!-- ND4J and the tokenizers ask for older releases of these four. -->
+      <dependency>
+        <groupId>commons-net</groupId>
+        <artifactId>commons-net</artifactId>
+        <version>3.13.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-collections4</artifactId>
+        <version>4.6.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-math3</artifactId>
+        <version>3.6.1</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>2.15.0</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>
