@@ -196,8 +196,12 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${project.basedir}/src/main/assembly/commit</executable>
-              <outputFile>${project.build.outputDirectory}/io/tributary/cli/commit</outputFile>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>${project.basedir}/src/main/assembly/Commit.java</argument>
+                <argument>${project.basedir}/..</argument>
+                <argument>${project.build.outputDirectory}/io/tributary/cli/commit</argument>
+              </arguments>
             </configuration>
           </execution>
           <execution>
@@ -277,6 +281,29 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- The archive of classes is written and used by the POSIX launcher alone. -->
+      <id>windows-build</id>
+      <activation>
+        <os>
+          <family>windows</family>
+        </os>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>class-archive</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- A slow test packs the archives. -->
       <id>slow</id>

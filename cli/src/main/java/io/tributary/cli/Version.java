@@ -14,7 +14,7 @@ final class Version implements IVersionProvider {
     return version == null ? "development" : version;
   }
 
-  /** As {@code src/main/assembly/commit} has written it during the build. */
+  /** As {@code src/main/assembly/Commit.java} has written it during the build. */
   private static String commit() {
     try (InputStream written = Version.class.getResourceAsStream("commit")) {
       return written == null

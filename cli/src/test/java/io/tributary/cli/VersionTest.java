@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class VersionTest {
-  private static final String SCRIPT = "cli/src/main/assembly/commit";
+  private static final String SCRIPT = "cli/src/main/assembly/Commit.java";
 
   @TempDir Path tree;
 
@@ -29,10 +29,19 @@ class VersionTest {
     sh("git init -q && git add . && git -c user.name=a -c user.email=a@example.org commit -qm a");
     String commit = sh("git rev-parse HEAD");
 
-    assertThat(sh("sh " + SCRIPT)).isEqualTo(commit);
-    assertThat(sh("mkdir a && git archive HEAD | tar -xC a && sh a/" + SCRIPT)).isEqualTo(commit);
-    assertThat(sh("mkdir copy && cp -R cli copy && sh copy/" + SCRIPT)).isEqualTo("unknown");
-    assertThat(sh("echo >>.gitattributes && sh " + SCRIPT)).isEqualTo(commit + "-modified");
+    assertThat(commitOf(".")).isEqualTo(commit);
+    sh("mkdir a copy && git archive HEAD | tar -xC a && cp -R cli copy");
+    assertThat(commitOf("a")).isEqualTo(commit);
+    assertThat(commitOf("copy")).isEqualTo("unknown");
+    sh("echo >>.gitattributes");
+    assertThat(commitOf(".")).isEqualTo(commit + "-modified");
+  }
+
+  private String commitOf(String root) throws Exception {
+    sh(
+        "'%s/bin/java' -XX:TieredStopAtLevel=1 %s/%s %s said"
+            .formatted(System.getProperty("java.home"), root, SCRIPT, root));
+    return Files.readString(tree.resolve("said")).strip();
   }
 
   private String sh(String command) throws Exception {
