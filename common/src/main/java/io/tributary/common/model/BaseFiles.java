@@ -3,6 +3,7 @@ package io.tributary.common.model;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.system.UserCache;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileSystemException;
@@ -35,20 +36,7 @@ public final class BaseFiles {
    * cache.
    */
   public static Path cache() {
-    return Optional.ofNullable(System.getProperty("tributary.cache"))
-        .map(Path::of)
-        .or(() -> variable("TRIBUTARY_CACHE"))
-        .or(() -> variable("XDG_CACHE_HOME").map(all -> all.resolve("tributary")))
-        .orElseGet(
-            () ->
-                variable("HOME")
-                    .orElseGet(() -> Path.of(System.getProperty("user.home")))
-                    .resolve(".cache/tributary"))
-        .resolve("bases");
-  }
-
-  private static Optional<Path> variable(String name) {
-    return Optional.ofNullable(System.getenv(name)).filter(value -> !value.isBlank()).map(Path::of);
+    return UserCache.directory().resolve("bases");
   }
 
   /** Makes a file {@code DIGEST.base} known. It is verified before anyone gets it. */
