@@ -4,12 +4,12 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.netty.handler.proxy.HttpProxyHandler;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.system.NoProxy;
 import io.tributary.common.tls.TlsContexts;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -34,7 +34,6 @@ public record Route(String host, int port, String proxy) {
   private static final Pattern PROXY =
       Pattern.compile(
           "(?:http://)?(?![a-z0-9]+://)(?:(?<user>[^:]*):(?<password>.*)@)?" + HOST + "/?");
-  private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[0-9.]+|::1");
   private static final int HTTP_PORT = 80;
 
   /** Checks the proxy's form; the message leaves the value out, which may hold a password. */
@@ -65,16 +64,9 @@ public record Route(String host, int port, String proxy) {
     if (stated != null) {
       return new Route(host, port, stated.equals(DIRECT) ? null : stated);
     }
-    String name = TlsContexts.withoutBrackets(host).toLowerCase(Locale.ROOT);
     String found = variable("HTTPS_PROXY", environment);
     boolean direct =
-        found.isEmpty()
-            || LOOPBACK.matcher(name).matches()
-            || Arrays.stream(
-                    variable("NO_PROXY", environment).toLowerCase(Locale.ROOT).split("[, ]+"))
-                .map(entry -> entry.replaceFirst("^\\*?\\.", ""))
-                .anyMatch(
-                    entry -> entry.equals("*") || name.equals(entry) || name.endsWith("." + entry));
+        found.isEmpty() || NoProxy.exempts(variable("NO_PROXY", environment), host, port);
     return new Route(host, port, direct ? null : found);
   }
 

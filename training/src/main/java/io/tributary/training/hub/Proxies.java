@@ -1,5 +1,6 @@
 package io.tributary.training.hub;
 
+import io.tributary.common.system.NoProxy;
 import java.io.IOException;
 import java.net.Authenticator;
 import java.net.HttpURLConnection;
@@ -10,7 +11,6 @@ import java.net.URI;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Routes a connection as {@code HTTPS_PROXY}, {@code HTTP_PROXY} and their kin say. */
 final class Proxies {
@@ -47,7 +47,8 @@ final class Proxies {
     String own = address.getScheme().toUpperCase(Locale.ROOT) + "_PROXY";
     String name = variable(own).isEmpty() ? "ALL_PROXY" : own;
     String stated = variable(name);
-    if (stated.isEmpty() || exempt(address)) {
+    if (stated.isEmpty()
+        || NoProxy.exempts(variable("NO_PROXY"), address.getHost(), Web.port(address))) {
       return Optional.empty();
     }
     Optional<URI> proxy = Web.address(stated.contains("://") ? stated : "http://" + stated);
@@ -55,16 +56,6 @@ final class Proxies {
       throw new IOException(name + " must be http://[USER:PASSWORD@]HOST:PORT");
     }
     return proxy;
-  }
-
-  private boolean exempt(URI address) {
-    String host = address.getHost().toLowerCase(Locale.ROOT);
-    String dotted = "." + host;
-    String withPort = dotted + ":" + Web.port(address);
-    return host.matches("localhost|127(\\.\\d+){3}|\\[::1]")
-        || Stream.of(variable("NO_PROXY").toLowerCase(Locale.ROOT).split("[,\\s]+"))
-            .map(entry -> "." + entry.replaceFirst("^\\*?\\.", ""))
-            .anyMatch(end -> end.equals(".*") || dotted.endsWith(end) || withPort.endsWith(end));
   }
 
   /** Lower case wins, as in Python. */
