@@ -5,6 +5,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.store.Json;
+import io.tributary.common.system.NetworkFileSystem;
 import io.tributary.coordinator.ledger.Ledger;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
 
 /**
  * The coordinator's state directory, held by one process at a time.
@@ -67,6 +69,14 @@ public final class CoordinatorHome implements AutoCloseable {
     try {
       CoordinatorHome home = new CoordinatorHome(lock);
       home.prepare();
+      NetworkFileSystem.under(lock.home())
+          .ifPresent(
+              type ->
+                  LoggerFactory.getLogger(CoordinatorHome.class)
+                      .warn(
+                          "home {} is on a network file system ({}), where SQLite's write-ahead log is not safe and the ledger can be damaged: move it to a local disk or a block volume",
+                          directory,
+                          type));
       opened = true;
       return home;
     } catch (IOException e) {
