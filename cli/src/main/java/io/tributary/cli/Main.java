@@ -3,6 +3,8 @@ package io.tributary.cli;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.system.NativeDirectory;
+import io.tributary.common.system.NativeFailure;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
@@ -58,6 +60,7 @@ public final class Main {
 
   /** Runs a command under the rules of this program, and leaves with its exit code. */
   public static void start(CommandLine commandLine, String... arguments) {
+    NativeDirectory.offerToNd4j();
     LiveLine.begin(arguments);
     // The streams are the live line's now. A strategy keeps those of when it was made.
     commandLine.setExecutionStrategy(new CommandLine.RunLast());
@@ -101,7 +104,7 @@ public final class Main {
                   && TrainingEngine.missingLibrary().isPresent()
               ? TrainingEngine.missingLibrary().get()
               : "a library cannot be loaded ("
-                  + e
+                  + NativeFailure.explain(e)
                   + "): `tributary doctor` says what this machine lacks";
     }
     commandLine.getErr().println("tributary: " + problem);

@@ -1,5 +1,6 @@
 package io.tributary.training;
 
+import io.tributary.common.system.NativeFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
@@ -69,7 +70,7 @@ public record DeviceReport(
     } catch (LinkageError e) {
       throw new IllegalStateException(
           "ND4J's backend cannot start ("
-              + e
+              + NativeFailure.explain(e)
               + "): a build with -Pcuda needs NVIDIA's driver, CUDA 11.6 and cuDNN 8; a build"
               + " without it needs the natives of this platform",
           e);

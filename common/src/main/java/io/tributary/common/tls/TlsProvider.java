@@ -2,7 +2,8 @@ package io.tributary.common.tls;
 
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslProvider;
-import io.tributary.common.config.OneLine;
+import io.tributary.common.system.NativeDirectory;
+import io.tributary.common.system.NativeFailure;
 
 /** Which library does the TLS: BoringSSL through netty-tcnative where it loads, else the JDK. */
 public enum TlsProvider {
@@ -10,6 +11,10 @@ public enum TlsProvider {
   OPENSSL(SslProvider.OPENSSL),
   /** The JDK's own; always there. */
   JDK(SslProvider.JDK);
+
+  static {
+    NativeDirectory.offer("io.netty.native.workdir");
+  }
 
   private final SslProvider netty;
 
@@ -36,7 +41,7 @@ public enum TlsProvider {
     return "JDK TLS (Java "
         + Runtime.version()
         + "), slower, because netty-tcnative did not load: "
-        + (cause == null ? "it has no TLS 1.3" : OneLine.of(cause));
+        + (cause == null ? "it has no TLS 1.3" : NativeFailure.explain(cause));
   }
 
   SslProvider netty() {

@@ -4,6 +4,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.system.NativeDirectory;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -32,8 +33,8 @@ final class NativeSqlite {
   private NativeSqlite() {}
 
   /**
-   * Loads it by way of a directory, which is created owner-only if it is missing. A process that
-   * has it already, or whose operator has set the driver's own properties, does nothing.
+   * Loads it by way of a directory, which is created owner-only if it is missing. If that is
+   * mounted {@code noexec}, another serves. The driver's own properties win over both.
    *
    * @throws UserErrorException of kind FAILED when it cannot be loaded
    */
@@ -41,12 +42,29 @@ final class NativeSqlite {
     if (loaded) {
       return;
     }
+    try {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+    } catch (IOException e) {
+      throw unusable(directory, e);
+    }
+    if (NativeDirectory.allowsLoading(directory)) {
+      unpackInto(directory);
+    } else {
+      loadFromTemporaryDirectory();
+    }
+  }
+
+  private static UserErrorException unusable(Path directory, IOException e) {
+    return new UserErrorException(
+        Kind.FAILED, directory + " cannot be used (" + OneLine.of(e) + ")", e);
+  }
+
+  private static void unpackInto(Path directory) {
     boolean ours =
         System.getProperty(DIRECTORY_PROPERTY) == null
             && System.getProperty(LIBRARY_PROPERTY) == null;
     try {
       if (ours) {
-        DurableFiles.createOwnerOnlyDirectories(directory);
         empty(directory);
         System.setProperty(DIRECTORY_PROPERTY, directory.toAbsolutePath().toString());
       }
@@ -56,8 +74,7 @@ final class NativeSqlite {
         empty(directory);
       }
     } catch (IOException e) {
-      throw new UserErrorException(
-          Kind.FAILED, directory + " cannot be used (" + OneLine.of(e) + ")", e);
+      throw unusable(directory, e);
     } catch (Exception | LinkageError e) { // initialize() declares Exception
       if (ours) {
         System.clearProperty(DIRECTORY_PROPERTY);
@@ -83,7 +100,7 @@ final class NativeSqlite {
     }
     Path directory;
     try {
-      directory = Files.createTempDirectory("tributary-sqlite");
+      directory = Files.createTempDirectory(NativeDirectory.find(), "tributary-sqlite");
     } catch (IOException e) {
       throw new UserErrorException(
           Kind.FAILED,
@@ -91,7 +108,7 @@ final class NativeSqlite {
           e);
     }
     try {
-      load(directory);
+      unpackInto(directory);
     } finally {
       try {
         Files.deleteIfExists(directory);

@@ -3,15 +3,14 @@ package io.tributary.training.tokens;
 import ai.djl.huggingface.tokenizers.Encoding;
 import ai.djl.huggingface.tokenizers.HuggingFaceTokenizer;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.natives.TokenizerLibrary;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * A Hugging Face {@code tokenizer.json}, run by the original native library through DJL. The file
@@ -85,11 +84,11 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   }
 
   static HuggingFaceTextTokenizer of(TokenizerFile file) throws IOException {
-    prepareLibrary();
+    TokenizerLibrary.load();
     byte[] json = file.json().getBytes(StandardCharsets.UTF_8);
     HuggingFaceTokenizer tokenizer =
         HuggingFaceTokenizer.newInstance(new ByteArrayInputStream(json), OPTIONS);
-    libraryLoaded();
+
     try {
       return new HuggingFaceTextTokenizer(tokenizer, file);
     } catch (RuntimeException e) {
@@ -169,68 +168,5 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   @Override
   public void close() {
     tokenizer.close();
-  }
-
-  private static final String CACHE_DIRECTORY = "ENGINE_CACHE_DIR";
-
-  /** What DJL asks before it fetches anything, and before it reports its use. */
-  private static final List<String> SWITCHES = List.of("ai.djl.offline", "OPT_OUT_TRACKING");
-
-  private static Path scratch;
-  private static boolean prepared;
-
-  /**
-   * Sets DJL up before its first class loads: no network, no usage tracking, and a private place
-   * for the native library that it unpacks from its jar.
-   *
-   * <p>DJL would keep the library in {@code ~/.djl.ai} for ever, one copy for each version. Unless
-   * {@code ENGINE_CACHE_DIR} (DJL's own setting, as environment variable or system property) names
-   * a directory to keep it in, it goes to a fresh directory that only this user can enter, and is
-   * deleted as soon as it is loaded; where a loaded file cannot be deleted (Windows), when the
-   * process ends.
-   */
-  private static synchronized void prepareLibrary() {
-    if (prepared) {
-      return;
-    }
-    for (String name : SWITCHES) {
-      System.setProperty(name, "true");
-    }
-    if (System.getenv(CACHE_DIRECTORY) == null && System.getProperty(CACHE_DIRECTORY) == null) {
-      try {
-        scratch = Files.createTempDirectory("tributary-tokenizers");
-        System.setProperty(CACHE_DIRECTORY, scratch.toString());
-      } catch (IOException e) {
-        throw new UserErrorException(
-            UserErrorException.Kind.FAILED,
-            "the tokenizer's native library cannot be unpacked ("
-                + e.getMessage()
-                + "): free some space, or name a directory by "
-                + CACHE_DIRECTORY,
-            e);
-      }
-    }
-    prepared = true;
-  }
-
-  /** To be called once the native library is loaded: its file is needed no more. */
-  private static synchronized void libraryLoaded() {
-    if (scratch == null) {
-      return;
-    }
-    List<Path> left;
-    try (Stream<Path> files = Files.walk(scratch)) {
-      left = files.toList();
-    } catch (IOException e) {
-      left = List.of(scratch);
-    }
-    for (int i = left.size() - 1; i >= 0; i--) { // a directory comes after what is in it
-      try {
-        Files.deleteIfExists(left.get(i));
-      } catch (IOException e) {
-        left.get(i).toFile().deleteOnExit(); // in use: this system locks loaded files
-      }
-    }
-    scratch = null;
   }
 }
