@@ -6,6 +6,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.system.NativeDirectory;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -18,6 +19,7 @@ import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Types;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -142,6 +145,12 @@ public record Database(
       if (e.getCause() instanceof UserErrorException own) {
         throw own;
       }
+      if (lacksNativeLibrary(e)) {
+        throw Rows.failed(
+            "the native library of the database's driver cannot be loaded. If %s is full or mounted noexec, name another directory by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR; else take a driver for this platform"
+                .formatted(System.getProperty("java.io.tmpdir")),
+            null);
+      }
       String said = Objects.toString(e.getCause().getMessage(), e.getCause().toString());
       // Without its cause, which a log would print as the driver wrote it.
       throw Rows.failed(
@@ -167,6 +176,17 @@ public record Database(
                   running.get() == null ? "check that the database answers" : "make it cheaper"),
           null);
     }
+  }
+
+  private static boolean lacksNativeLibrary(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .anyMatch(
+            cause ->
+                cause instanceof UnsatisfiedLinkError
+                    || cause
+                        .getClass()
+                        .getName()
+                        .equals("org.sqlite.NativeLibraryNotFoundException"));
   }
 
   private static void cancel(Statement statement) {
@@ -203,7 +223,8 @@ public record Database(
     }
   }
 
-  private Connection connect(String password) throws SQLException, IOException {
+  /** What the driver is told beside the URL. */
+  Properties settings(String password) {
     Properties settings = new Properties();
     Optional.ofNullable(user).ifPresent(name -> settings.setProperty("user", name));
     if (!password.isEmpty()) {
@@ -211,15 +232,23 @@ public record Database(
     }
     // These two are opened read-only; they cannot be told so later. DuckDB without a file has
     // nothing to spoil.
-    boolean duck = url.startsWith("jdbc:duckdb:");
-    if (duck) {
+    if (url.startsWith("jdbc:duckdb:")) {
       settings.setProperty(
           "duckdb.read_only", Boolean.toString(!url.matches("jdbc:duckdb:(:memory:)?")));
       settings.setProperty("jdbc_stream_results", "true");
       settings.setProperty("autoinstall_known_extensions", "false");
     } else if (url.startsWith("jdbc:sqlite:")) {
       settings.setProperty("open_mode", "1");
+
+    } else if (url.startsWith("jdbc:mysql") && !url.contains("useCursorFetch=")) {
+      // Without it, MySQL's driver ignores the fetch size and holds the whole result.
+      settings.setProperty("useCursorFetch", "true");
     }
+    return settings;
+  }
+
+  private Connection connect(String password) throws SQLException, IOException {
+    NativeDirectory.offer("org.sqlite.tmpdir");
     ClassLoader own = Database.class.getClassLoader();
     if (driver != null && Files.isRegularFile(Path.of(driver))) {
       URL[] jar = {Path.of(driver).toUri().toURL()};
@@ -229,9 +258,9 @@ public record Database(
     }
     for (Driver each : ServiceLoader.load(Driver.class, own)) {
       if (each.acceptsURL(url)) {
-        Connection connection = each.connect(url, settings);
+        Connection connection = each.connect(url, settings(password));
         try {
-          if (!duck) {
+          if (!url.startsWith("jdbc:duckdb:")) {
             connection.setReadOnly(true);
           }
           connection.setAutoCommit(false);
@@ -256,9 +285,12 @@ public record Database(
     boolean[] objects = new boolean[columns.getColumnCount()];
     for (int c = 0; c < objects.length; c++) {
       names.add(columns.getColumnLabel(c + 1));
-      // As text, PostgreSQL writes t and f, and SQLite is slow with numbers.
+      // As text, PostgreSQL writes t and f, SQLite is slow with numbers, and MySQL's cursor
+      // writes a FLOAT of 0.1 as 0.10000000149011612.
       objects[c] =
-          url.startsWith("jdbc:sqlite:") || "bool".equals(columns.getColumnTypeName(c + 1));
+          url.startsWith("jdbc:sqlite:")
+              || "bool".equals(columns.getColumnTypeName(c + 1))
+              || (url.startsWith("jdbc:mysql") && columns.getColumnType(c + 1) == Types.REAL);
     }
     Rows.Sink<String[]> sink = header.columns(names);
     long count = 0;

@@ -1,0 +1,22 @@
+package io.tributary.client.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DatabaseSettingsTest {
+  @ParameterizedTest
+  @CsvSource({
+    "jdbc:mysql://db/a, true",
+    "jdbc:mysql://db/a?useCursorFetch=false,",
+    "jdbc:postgresql://db/a,"
+  })
+  void mySqlIsReadByACursorUnlessItsUrlDecides(String url, String cursor) {
+    assertThat(
+            new Database(url, null, null, null, null, null)
+                .settings("")
+                .getProperty("useCursorFetch"))
+        .isEqualTo(cursor);
+  }
+}
