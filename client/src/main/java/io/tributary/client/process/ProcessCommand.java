@@ -7,6 +7,7 @@ import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,7 +39,21 @@ public record ProcessCommand(
           "TMPDIR",
           "TEMP",
           "TMP",
-          "SystemRoot");
+          // How a container or a scheduler shows a process its GPUs.
+          "CUDA_VISIBLE_DEVICES",
+          "CUDA_DEVICE_ORDER",
+          "CUDA_MPS_PIPE_DIRECTORY",
+          "NVIDIA_VISIBLE_DEVICES",
+          "HIP_VISIBLE_DEVICES",
+          "ROCR_VISIBLE_DEVICES",
+          "LD_LIBRARY_PATH",
+          // Windows.
+          "SystemRoot",
+          "PATHEXT",
+          "USERNAME",
+          "USERPROFILE",
+          "APPDATA",
+          "LOCALAPPDATA");
 
   private static final int MAX_ARGUMENTS = 256;
   private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_][A-Za-z0-9_]{0,127}");
@@ -65,8 +80,8 @@ public record ProcessCommand(
           "command has %s words but needs 1 to %s: the program and what it is told"
               .formatted(stated.size(), MAX_ARGUMENTS));
     }
-    Map<String, String> environment = new TreeMap<>(own);
-    environment.keySet().retainAll(PASSED_ON);
+    Map<String, String> environment = passedOn(own, File.separatorChar == '\\');
+    String path = environment.getOrDefault("PATH", "");
     for (Map.Entry<String, String> variable : added.entrySet()) {
       if (!VARIABLE.matcher(variable.getKey()).matches() || variable.getValue() == null) {
         throw usage(
@@ -76,8 +91,18 @@ public record ProcessCommand(
       environment.put(variable.getKey(), variable.getValue());
     }
     List<String> arguments = new ArrayList<>(stated);
-    arguments.set(0, program(stated.get(0), directory, own.getOrDefault("PATH", "")).toString());
+    arguments.set(0, program(stated.get(0), directory, path).toString());
     return new ProcessCommand(arguments, directory, environment);
+  }
+
+  /** Windows ignores the case of names, and usually spells one {@code Path}. */
+  static Map<String, String> passedOn(Map<String, String> own, boolean windows) {
+    Comparator<String> names = windows ? String.CASE_INSENSITIVE_ORDER : Comparator.naturalOrder();
+    Map<String, String> kept = new TreeMap<>(names);
+    kept.putAll(own);
+    kept.keySet()
+        .removeIf(name -> PASSED_ON.stream().noneMatch(each -> names.compare(each, name) == 0));
+    return kept;
   }
 
   private static Path program(String name, Path directory, String path) {
@@ -91,9 +116,10 @@ public record ProcessCommand(
     }
     for (String folder : path.split(Pattern.quote(File.pathSeparator), -1)) {
       for (String ending : File.separatorChar == '\\' ? List.of(".exe", "") : List.of("")) {
-        Path program = Path.of(folder).resolve(name + ending).toAbsolutePath();
-        if (!folder.isEmpty() && Files.isExecutable(program) && !Files.isDirectory(program)) {
-          return program;
+        // Windows allows quotes around an entry. Unlike Path, File bears with a malformed one.
+        File program = new File(folder.replaceAll("^\"|\"$", ""), name + ending);
+        if (!folder.isEmpty() && program.isFile() && program.canExecute()) {
+          return program.toPath().toAbsolutePath();
         }
       }
     }

@@ -65,4 +65,22 @@ class ProcessCommandTest {
           .hasMessageContaining("environment");
     }
   }
+
+  @Test
+  void aTrainerSeesTheGpusThatTheSiteWasGivenEvenIfNone() {
+    for (String devices : List.of("2,3", "")) {
+      Map<String, String> own = Map.of("CUDA_VISIBLE_DEVICES", devices, "LD_LIBRARY_PATH", "/cuda");
+      assertThat(of("./train", own).builder(1 << 30).environment()).containsAllEntriesOf(own);
+    }
+  }
+
+  @Test
+  void onlyWindowsIgnoresTheCaseOfVariables() {
+    Map<String, String> own = Map.of("Path", "a", "SYSTEMROOT", "b", "Token", "c");
+    assertThat(ProcessCommand.passedOn(own, true))
+        .hasSize(2)
+        .containsEntry("PATH", "a")
+        .containsEntry("SystemRoot", "b");
+    assertThat(ProcessCommand.passedOn(own, false)).isEmpty();
+  }
 }
