@@ -10,6 +10,7 @@ import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.DataReport;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.SiteTraining;
 import io.tributary.client.TableReport;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
@@ -130,6 +131,13 @@ final class JoinCommand extends Verb {
       names = "--require-post-quantum",
       description = "Allow only the post-quantum key exchange X25519MLKEM768.")
   private boolean postQuantum;
+
+  @Option(
+      names = "--threads",
+      paramLabel = "N",
+      description =
+          "Threads for training; the site keeps the number. Default: TRIBUTARY_THREADS, or all cores.")
+  private Integer threads;
 
   @ArgGroup private Then then = new Then();
 
@@ -319,7 +327,7 @@ final class JoinCommand extends Verb {
                         null)),
                 null,
                 null,
-                null,
+                new SiteTraining(null, threads),
                 null,
                 null));
   }
@@ -346,6 +354,7 @@ final class JoinCommand extends Verb {
     requireSame(file, "data.label", label, kept.label());
     requireSame(file, "data.encoding", encoding, kept.encoding());
     requireSame(file, "data.decimal-comma", decimalComma, kept.decimalComma());
+    requireSame(file, "training.threads", threads, config.training().threads());
     requireSame(file, "coordinator.proxy", proxy, config.coordinator().proxy());
     requireSame(
         file,
@@ -506,6 +515,9 @@ final class JoinCommand extends Verb {
     keys.put("home", "home");
     keys.put("data", config.data());
     keys.put("policy", config.policy());
+    if (threads != null) {
+      keys.put("training", config.training());
+    }
     DurableFiles.writeOwnerOnly(file, ConfigReader.toYaml(keys).getBytes(StandardCharsets.UTF_8));
   }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class JoinTextsTest {
   @Test
-  void theColumnsOfPlainTextsAreWrittenDownAndSaid(@TempDir Path directory) throws Exception {
+  void theColumnsOfPlainTextsAndTheThreadsAreWrittenDown(@TempDir Path directory) throws Exception {
     Workspace here = new Workspace(directory);
     here.writeReviews("reviews.csv", "film");
     here.run(0, "certs init --dir ~pki");
@@ -36,10 +36,15 @@ class JoinTextsTest {
               .orElseThrow();
       String join =
           "client join " + line + " --data ~reviews.csv --dir ~north --proxy none --no-start";
-      assertThat(here.run(0, join)).contains("data.text: text and data.label: label", "40 texts");
+      assertThat(here.run(2, join + " --threads 0")).contains("threads is 0");
+      assertThat(here.run(0, join + " --threads 3"))
+          .contains("data.text: text and data.label: label", "40 texts");
       assertThat(here.run(0, join)).contains("40 texts");
+      assertThat(here.run(3, join + " --threads 2")).contains("training.threads", "is 3");
     }
-    DataSource written = SiteConfig.read(directory.resolve("north/client.yaml")).data();
+    SiteConfig site = SiteConfig.read(directory.resolve("north/client.yaml"));
+    assertThat(site.training().threads()).isEqualTo(3);
+    DataSource written = site.data();
     assertThat(written.text()).containsExactly("text");
     assertThat(written.label()).isEqualTo("label");
   }
