@@ -815,8 +815,12 @@ class Federation:
 # Tributary starts this as a trainer. It hands its pipes to a worker, which has the caller's classes and data
 # already, also those of a notebook; and it lives as long as that worker serves.
 _HANDOVER = (
-    "import socket,sys;s=socket.socket(socket.AF_UNIX);s.connect(sys.argv[1]);socket.send_fds(s,[b'.'],[0,1]);s.recv(1)"
+    "import os,socket,sys;os.chdir(sys.argv[1]);s=socket.socket(socket.AF_UNIX);s.connect('s');"
+    "socket.send_fds(s,[b'.'],[0,1]);s.recv(1)"
 )
+# A socket's path has about 100 bytes at most, so both ends name it from within its directory. A child binds it,
+# because the caller's working directory is not ours to change.
+_BIND = "import socket;socket.socket(fileno=0).bind('s')"
 
 
 def _fingerprint(thing, digest, modules, seen):
@@ -1052,10 +1056,10 @@ class _Simulation:
             undo.callback(self.end)
             if self.model:
                 listener = undo.enter_context(socket.socket(socket.AF_UNIX))
-                listener.bind(str(self.scratch / "s"))
+                subprocess.run([sys.executable, "-I", "-S", "-c", _BIND], stdin=listener, cwd=self.scratch, check=True)
                 listener.listen(_MOST_WORKERS)
                 listener.settimeout(0.05)
-                words += ["--trainer", sys.executable, "-I", "-S", "-c", _HANDOVER, str(self.scratch / "s")]
+                words += ["--trainer", sys.executable, "-I", "-S", "-c", _HANDOVER, str(self.scratch)]
                 for worker in range(options["workers"] if options["workers"] > 1 else 0):
                     self.fork(listener, worker)
             with open(self.scratch / "said", "w") as said, open(self.scratch / "errors", "w") as errors:

@@ -129,6 +129,14 @@ class Hard(Case):
                 finally:
                     kernel.kill()
 
+    def test_the_temporary_directory_may_be_longer_than_a_sockets_path(self):
+        (long := self.folder / ("scratch of a job " * 12 + "ü")).mkdir()
+        self.addCleanup(setattr, tempfile, "tempdir", tempfile.tempdir)
+        tempfile.tempdir = str(long)
+        run = simulate(workers=2)
+        self.assertLess(run["loss"][-1], run["loss"][0] / 2)
+        self.assertEqual(list(long.iterdir()), [])
+
     def test_a_dead_worker_and_nan_name_site_and_round(self):
         for fault, words in (("os._exit(7)", "exit code 7"), ("model['b'] += np.nan", "holds NaN")):
             with self.assertRaisesRegex(tributary.TrainerError, f"(?s)site-02 failed in round 2.*{words}"):
