@@ -271,6 +271,11 @@ class Engine:
                 raise Refused(f"{name} for CUDA {torch.version.cuda} cannot use the card: {headline(error)}")
             capability, words = torch.cuda.get_device_capability(), [f"{name} on {torch.cuda.get_device_name()}"]
             torch.backends.cudnn.allow_tf32 = False  # float32 means float32
+        left, right = torch.randn(2, 96, 96, generator=torch.Generator().manual_seed(1))
+        exact = left.double() @ right.double()
+        off = float(((left.to(self.device) @ right.to(self.device)).cpu() - exact).norm() / exact.norm())
+        if not off <= 1e-2:  # NaN too
+            raise Refused(f"{words[0]} computes wrongly: a matrix product is off by {off:.1e} of its norm")
         self.bf16 = options.precision == "bf16" and (capability is None or capability >= (8, 0))
         self.compiles = options.compile and version >= (2, 1) and (capability is None or capability >= (7, 0))
         words.append("bf16" if self.bf16 else "float32 (bf16 needs 8.0)" if options.precision == "bf16" else "float32")
