@@ -15,7 +15,12 @@ spec:
     spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: tributary
           image: {{ required "image is missing: build one from deploy/Dockerfile" .Values.image | quote }}

@@ -90,4 +90,14 @@ class DeploymentFilesTest {
             "WantedBy=default.target")
         .doesNotContain("User=", "/var/lib");
   }
+
+  @Test
+  void thePodHasWhatTheRestrictedStandardDemands() {
+    JsonNode pod = objects(chart()).get(2).at("/spec/template/spec");
+    assertThat(pod.at("/securityContext/seccompProfile/type").asText()).isEqualTo("RuntimeDefault");
+    assertThat(pod.at("/securityContext/runAsNonRoot").asText()).isEqualTo("true");
+    JsonNode container = pod.at("/containers/0/securityContext");
+    assertThat(container.at("/allowPrivilegeEscalation").asText()).isEqualTo("false");
+    assertThat(container.at("/capabilities/drop/0").asText()).isEqualTo("ALL");
+  }
 }
