@@ -7,6 +7,7 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.process.EngineRules;
+import io.tributary.client.process.EngineTrials;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.Certificates;
@@ -46,6 +47,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tributary doctor --python venv/bin/python",
+      "  tributary doctor --self-test --python venv/bin/python",
       "  tributary doctor --connect fed.example.org:7443",
       "  tributary doctor --config site-north/client.yaml",
       "  tributary doctor --dir pki"
@@ -91,14 +93,22 @@ final class DoctorCommand extends Verb {
       description = "The Python whose PyTorch is asked. Default: python3, if there is a card.")
   private String python;
 
+  @Option(
+      names = "--self-test",
+      description =
+          "Load every native library, run a job over TLS on loopback, train with each engine on the CPU and on each GPU, and compare. With --config: with that site's PyTorch.")
+  private boolean selfTest;
+
+  private final EngineTrials trials;
   private final Supplier<DeviceReport> reader;
   private final Supplier<List<GpuCard>> cards;
 
   DoctorCommand() {
-    this(DeviceReport::read, GpuCard::installed);
+    this(DeviceReport::read, GpuCard::installed, EngineTrials.INSTALLED);
   }
 
-  DoctorCommand(Supplier<DeviceReport> reader, Supplier<List<GpuCard>> cards) {
+  DoctorCommand(Supplier<DeviceReport> reader, Supplier<List<GpuCard>> cards, EngineTrials trials) {
+    this.trials = trials;
     this.reader = reader;
     this.cards = cards;
   }
@@ -110,7 +120,15 @@ final class DoctorCommand extends Verb {
         || (proxy != null && connect == null && config == null)) {
       throw usage("--ca goes with --connect alone, --proxy with --connect or --config");
     }
-    if (connect != null || config != null || directory != null) {
+    if (selfTest
+        && (connect != null
+            || directory != null
+            || proxy != null
+            || (config != null && python != null))) {
+      throw usage(
+          "--self-test goes with either --python or --config, and with no option of a link");
+    }
+    if (!selfTest && (connect != null || config != null || directory != null)) {
       if (python != null) {
         throw usage("--python does not go with --connect, --config or --dir");
       }
@@ -132,9 +150,15 @@ final class DoctorCommand extends Verb {
     facts.put("machine memory", memory(machineMemoryBytes()));
     facts.put("java heap", "at most " + memory(Runtime.getRuntime().maxMemory()));
     facts.put("tls", TlsProvider.describePreferred());
+    LiveLine.show(() -> Activity.waiting("asks nvidia-smi, 20 s at most"));
+    EngineReport engines = new EngineReport(trials, engine(), cards.get(), selfTest);
     int exitCode = 0;
     if (TrainingEngine.missingLibrary().isPresent()) {
       facts.put("backend", "none: " + TrainingEngine.missingLibrary().get());
+    } else if (engines.dl4jFailed()) {
+      // What has ended the trial's process would end this one.
+      facts.put("backend", "none: DL4J does not work here, see below");
+      exitCode = UserErrorException.Kind.FAILED.exitCode();
     } else {
       try {
         describe(reader.get(), facts);
@@ -144,65 +168,44 @@ final class DoctorCommand extends Verb {
         exitCode = UserErrorException.Kind.FAILED.exitCode();
       }
     }
-    print(facts, examineCards(facts));
+    facts.putAll(engines.facts());
+    if (selfTest) {
+      List<String> failures = new ArrayList<>(engines.failures());
+      if (exitCode != 0 && failures.isEmpty()) {
+        failures.add("backend");
+      }
+      InstallationTrials.run()
+          .forEach(
+              (name, trial) -> {
+                facts.put(name, trial.toString());
+                if (!trial.passed()) {
+                  failures.add(name);
+                }
+              });
+      facts.put(
+          "self-test",
+          failures.isEmpty()
+              ? "passed" + (engines.hasCards() ? "" : ", on the CPU only: no GPU was tried")
+              : "FAILED: " + String.join(", ", failures));
+      exitCode = failures.isEmpty() ? 0 : UserErrorException.Kind.FAILED.exitCode();
+    }
+    print(facts, engines.advice());
     return exitCode;
   }
 
-  /** DL4J's answer follows from the list of its kernels; PyTorch computes on the card. */
-  private List<String> examineCards(Map<String, Object> facts) {
-    LiveLine.show(() -> Activity.waiting("asks nvidia-smi, 20 s at most"));
-    List<GpuCard> found = cards.get();
-    boolean cuda = TrainingEngine.builtForCuda();
-    List<String> advice = new ArrayList<>();
-    if (found.isEmpty()) {
-      facts.put(
-          "graphics card",
-          "none: nvidia-smi is missing, fails or lists none, or CUDA_VISIBLE_DEVICES hides all");
-      if (python != null) {
-        facts.put("pytorch", pyTorch("cpu"));
-      }
+  /** The PyTorch that the user has named, if any. */
+  private Optional<EngineRules> engine() {
+    if (config != null) {
+      return Optional.of(SiteConfig.read(config).engine())
+          .filter(rules -> rules.kind() != EngineRules.Kind.DL4J);
     }
-    for (int i = 0; i < found.size(); i++) {
-      GpuCard card = found.get(i);
-      String pyTorch = pyTorch("cuda:" + i);
-      facts.put(
-          "graphics card " + i,
-          "%s, compute capability %s, %s, driver %s"
-              .formatted(
-                  card.name(),
-                  card.capability().map(Object::toString).orElse("unknown"),
-                  memory(card.memoryBytes()),
-                  card.driver()));
-      facts.put("dl4j on card " + i, card.dl4jVerdict(cuda));
-      facts.put("pytorch on card " + i, pyTorch);
-      if (!(cuda && card.fitsDl4j())) {
-        advice.add(
-            pyTorch.startsWith("yes")
-                ? "To train on card %s, write into the site's file: engine: {python: %s, kind: %s}"
-                    .formatted(
-                        i, engine().python(), i == 0 ? "auto" : "pytorch, device: 'cuda:" + i + "'")
-                : "No engine can use card " + i + " yet: docs/gpu.md says what to install.");
-      }
-    }
-    return advice;
+    return python == null ? Optional.empty() : Optional.of(withPython());
   }
 
-  private EngineRules engine() {
+  private EngineRules withPython() {
     return Usage.checked(
             () -> new EngineRules(EngineRules.Kind.PYTORCH, python, null, null, null, null, null))
         .resolvedAgainst(Path.of("").toAbsolutePath());
-  }
-
-  private String pyTorch(String device) {
-    if (TrainingEngine.missingLibrary().isPresent()) {
-      return "no: the engine needs the full archive";
-    }
-    LiveLine.show(() -> Activity.working("asks PyTorch, some seconds"));
-    try {
-      return "yes: " + TorchTrainer.probe(engine(), device);
-    } catch (UserErrorException e) {
-      return "no: " + e.getMessage();
-    }
   }
 
   /** Returns whether all that could be checked holds. */
@@ -239,7 +242,7 @@ final class DoctorCommand extends Verb {
                 + config);
       }
       if (site.engine().kind() != EngineRules.Kind.DL4J) {
-        LiveLine.show(() -> Activity.working("asks PyTorch, some seconds"));
+        LiveLine.show(() -> Activity.working("tries the engine, some seconds"));
         facts.put("engine", TorchTrainer.describe(site.engine()));
       }
       link = Link.of(route, site.tls());

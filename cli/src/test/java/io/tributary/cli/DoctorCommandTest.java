@@ -2,12 +2,16 @@ package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.process.EngineRules;
+import io.tributary.client.process.EngineTrials;
+import io.tributary.client.process.TrialResult;
 import io.tributary.training.DeviceReport;
 import io.tributary.training.GpuCard;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -22,10 +26,32 @@ class DoctorCommandTest {
 
   private record Ran(int exitCode, String out) {}
 
+  /** Stands for a build for CUDA. */
+  private record OnCards(TrialResult ofDl4j) implements EngineTrials {
+    @Override
+    public boolean dl4jHasCuda() {
+      return true;
+    }
+
+    @Override
+    public TrialResult dl4j(OptionalInt gpu) {
+      return ofDl4j;
+    }
+
+    @Override
+    public TrialResult pyTorch(EngineRules rules, String device) {
+      return new TrialResult(!device.equals("cuda:0"), device);
+    }
+  }
+
   private static Ran run(Supplier<DeviceReport> reader, String... arguments) {
+    return run(EngineTrials.INSTALLED, reader, arguments);
+  }
+
+  private static Ran run(EngineTrials trials, Supplier<DeviceReport> reader, String... arguments) {
     StringWriter out = new StringWriter();
     CommandLine commandLine =
-        new CommandLine(new DoctorCommand(reader, () -> CARDS))
+        new CommandLine(new DoctorCommand(reader, () -> CARDS, trials))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setOut(new PrintWriter(out));
     return new Ran(
@@ -68,5 +94,29 @@ class DoctorCommandTest {
         .startsWith("{\"tributary\"")
         .endsWith("says what to install.\"]}")
         .hasLineCount(1);
+  }
+
+  @Test
+  void aCardThatFitsButFailsItsTrialIsNotCalledGoodNorTouchedAgain() {
+    Ran ran =
+        run(
+            new OnCards(new TrialResult(false, "exit code 134")),
+            () -> {
+              throw new AssertionError("the backend was loaded");
+            });
+    assertThat(ran.exitCode()).isOne();
+    assertThat(ran.out())
+        .contains(
+            "dl4j on card 0    no: exit code 134", "No engine can use card 0", "device: 'cuda:1'");
+  }
+
+  @Test
+  void aSelfTestNamesAllThatFailed() {
+    Ran ran =
+        run(new OnCards(new TrialResult(true, "agrees")), DoctorCommandTest::report, "--self-test");
+    assertThat(ran.exitCode()).isOne();
+    assertThat(ran.out())
+        .contains("dl4j on card 0    yes: agrees", "federation        yes")
+        .containsPattern("(?m)FAILED: pytorch on card 0, dl4j on card 1$");
   }
 }

@@ -28,7 +28,7 @@ public record GpuCard(
           .toList();
 
   /** Whether DL4J has kernels for it: a card runs those of its major version, up to its own. */
-  public boolean fitsDl4j() {
+  private boolean fitsDl4j() {
     return capability.stream()
         .anyMatch(
             own ->
@@ -36,20 +36,9 @@ public record GpuCard(
                     .anyMatch(built -> built.major == own.major && built.minor <= own.minor));
   }
 
-  /**
-   * Whether DL4J can use it, and else what to do.
-   *
-   * @param builtForCuda whether this installation has DL4J's backend for CUDA
-   */
-  public String dl4jVerdict(boolean builtForCuda) {
-    if (capability.isEmpty()) {
-      return "unknown: this driver does not tell the compute capability; update it";
-    }
-    if (!fitsDl4j()) {
-      return "no: its kernels are for compute capability 3.7 to 8.9"
-          + (builtForCuda ? "; install the usual build, without -Pcuda" : "");
-    }
-    return builtForCuda ? "yes" : "not in this build, which runs on the CPU; one with -Pcuda can";
+  /** Whether DL4J is known to have no kernels for it. Only a trial shows that it works. */
+  public boolean excludesDl4j() {
+    return capability.isPresent() && !fitsDl4j();
   }
 
   /** Version of a card's instruction set. */
@@ -133,10 +122,23 @@ public record GpuCard(
             fields.length > 3 ? ComputeCapability.parse(fields[3]) : Optional.empty();
         cards.add(
             new GpuCard(
-                fields[0].strip(), capability, mebibytes(fields[1]) * MEBIBYTE, fields[2].strip()));
+                fields[0].strip(),
+                capability.or(() -> byName(fields[0])),
+                mebibytes(fields[1]) * MEBIBYTE,
+                fields[2].strip()));
       }
     }
     return List.copyOf(cards);
+  }
+
+  /** Kepler's last driver, 470, cannot be asked for the compute capability. */
+  private static Optional<ComputeCapability> byName(String name) {
+    if (name.matches(".*\\bK80\\b.*")) {
+      return Optional.of(new ComputeCapability(3, 7));
+    }
+    return name.matches(".*Tesla K[24]0\\D*")
+        ? Optional.of(new ComputeCapability(3, 5))
+        : Optional.empty();
   }
 
   private static long mebibytes(String text) {

@@ -18,7 +18,8 @@ class GpuCardTest {
                 Optional.of(new ComputeCapability(9, 0)),
                 81559L << 20,
                 "580.65.06"),
-            new GpuCard("Tesla K80", Optional.empty(), 11441L << 20, "470.57"));
+            new GpuCard(
+                "Tesla K80", Optional.of(new ComputeCapability(3, 7)), 11441L << 20, "470.57"));
   }
 
   @Test
@@ -32,14 +33,13 @@ class GpuCardTest {
   @Test
   void dl4jFitsKeplersLastCardToAdaAndNoOther() {
     for (String fits : "3.7 5.0 5.2 5.3 6.0 6.1 7.0 7.5 8.0 8.6 8.9".split(" ", -1)) {
-      assertThat(card(fits).dl4jVerdict(true)).as(fits).isEqualTo("yes");
-      assertThat(card(fits).dl4jVerdict(false)).as(fits).contains("-Pcuda can");
+      assertThat(card(fits).excludesDl4j()).as(fits).isFalse();
     }
     for (String other : "2.1 3.0 3.5 9.0 10.0 12.0".split(" ", -1)) {
-      assertThat(card(other).dl4jVerdict(true)).as(other).startsWith("no: ");
+      assertThat(card(other).excludesDl4j()).as(other).isTrue();
     }
-    assertThat(card("[N/A]").fitsDl4j()).isFalse();
-    assertThat(card("[N/A]").dl4jVerdict(true)).startsWith("unknown");
+    assertThat(card("[N/A]").excludesDl4j()).as("it is tried").isFalse();
+    assertThat(GpuCard.parse("Tesla K40m, 11441, 470.57").get(0).excludesDl4j()).isTrue();
   }
 
   @Test

@@ -41,7 +41,7 @@ public record EngineRules(
     DL4J,
     /** PyTorch in a process of its own. It refuses the jobs that it cannot train. */
     PYTORCH,
-    /** PyTorch where only it can use the card and can train the job; else DL4J. */
+    /** PyTorch where it works on the card and can train the job; else DL4J. */
     AUTO;
 
     @Override

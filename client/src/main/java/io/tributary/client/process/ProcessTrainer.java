@@ -501,7 +501,7 @@ public final class ProcessTrainer implements LocalTrainer {
   }
 
   /** Of a plan: it is never cancelled, and its bound is short. */
-  private enum Unhurried implements TaskControl {
+  enum Unhurried implements TaskControl {
     CONTROL;
 
     @Override

@@ -23,11 +23,11 @@ import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.GpuCard;
-import io.tributary.training.TrainingEngine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -46,9 +46,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Trains a site's texts and pictures with PyTorch, for cards that DL4J cannot use. The site's own
- * trainer reads the data and plans, {@link Batches} sends what it would train on, and a process
- * does the steps. So a job cannot tell which engine a site has.
+ * Trains a site's texts and pictures with PyTorch, above all on a GPU. The site's own trainer reads
+ * the data and plans, {@link Batches} sends what it would train on, and a process does the steps.
+ * So a job cannot tell which engine a site has.
  *
  * <p>Python runs the package {@code tributary_torch} straight from the jar of this class.
  */
@@ -57,9 +57,6 @@ public final class TorchTrainer implements LocalTrainer {
   private static final String PACKAGE = "tributary_torch";
   private static final String SOURCE = PACKAGE + "/__main__.py";
   private static final String NAME = "pytorch";
-
-  /** How a container or a scheduler shows a process its cards. */
-  private static final List<String> PASSED_ON = List.of("CUDA_VISIBLE_DEVICES", "LD_LIBRARY_PATH");
 
   private final ModelTrainer own;
   private final EngineRules rules;
@@ -75,8 +72,8 @@ public final class TorchTrainer implements LocalTrainer {
   }
 
   /**
-   * Chooses a site's engine and says which. It asks PyTorch once, so that a site learns at its
-   * start what is missing.
+   * Chooses a site's engine and says which. It tries the engine, so that a site learns at its start
+   * what is missing.
    *
    * @param own closed with the result, or the result itself where DL4J trains all
    * @param trainers the directory of a site's trainers; nothing is written before the first task
@@ -86,7 +83,7 @@ public final class TorchTrainer implements LocalTrainer {
       EngineRules rules, ModelTrainer own, int threads, Path trainers) {
     return rules.kind() == EngineRules.Kind.DL4J
         ? own
-        : choose(rules, own, threads, trainers, GpuCard.installed(), TrainingEngine.builtForCuda());
+        : choose(rules, own, threads, trainers, GpuCard.installed(), EngineTrials.INSTALLED);
   }
 
   static LocalTrainer choose(
@@ -95,10 +92,10 @@ public final class TorchTrainer implements LocalTrainer {
       int threads,
       Path trainers,
       List<GpuCard> cards,
-      boolean dl4jHasCuda) {
+      EngineTrials trials) {
     try {
       LOG.info("package={} sha256={}", PACKAGE, digest());
-      Choice choice = choice(rules, cards, dl4jHasCuda);
+      EngineChoice choice = EngineChoice.of(rules, cards, trials);
       LOG.atLevel(choice.amiss() ? Level.WARN : Level.INFO).log("engine={}", choice.words());
       Path exchange = trainers.resolve(NAME).toAbsolutePath();
       return choice.device() == null
@@ -117,50 +114,10 @@ public final class TorchTrainer implements LocalTrainer {
    * @throws UserErrorException if it would not start
    */
   public static String describe(EngineRules rules) {
-    return choice(rules, GpuCard.installed(), TrainingEngine.builtForCuda()).words();
+    return EngineChoice.of(rules, GpuCard.installed(), EngineTrials.INSTALLED).words();
   }
 
-  /**
-   * An engine.
-   *
-   * @param device of PyTorch; null for DL4J
-   * @param amiss whether the site's owner probably wants something else
-   */
-  private record Choice(String device, String words, boolean amiss) {}
-
-  private static Choice choice(EngineRules rules, List<GpuCard> cards, boolean dl4jHasCuda) {
-    Optional<String> small = TrainingEngine.missingLibrary();
-    if (small.isPresent()) {
-      throw failed("engine is " + rules.kind() + " but " + small.get());
-    }
-    boolean auto = rules.kind() == EngineRules.Kind.AUTO;
-    String card = cards.isEmpty() ? null : cards.get(0).name();
-    if (auto && (card == null || (dl4jHasCuda && cards.get(0).fitsDl4j()))) {
-      boolean lost = isMissing(rules.python());
-      return new Choice(
-          null,
-          "dl4j by engine: auto, because "
-              + (card == null ? "no NVIDIA card is found" : "it can use " + card)
-              + (lost ? "; engine.python is " + rules.python() + ", which is no program" : ""),
-          lost);
-    }
-    String device = rules.device() != null ? rules.device() : card == null ? "cpu" : "cuda";
-    try {
-      String why = auto ? "; by engine: auto, because this DL4J cannot use " + card : "";
-      return new Choice(device, "pytorch: " + probe(rules, device) + why, false);
-    } catch (UserErrorException e) {
-      if (auto && !dl4jHasCuda) {
-        String words = "dl4j on the CPU by engine: auto, and %s stays unused: %s";
-        return new Choice(null, words.formatted(card, e.getMessage()), true);
-      }
-      throw failed(
-          "engine is %s, with engine.python %s and engine.device %s, but %s. See docs/gpu.md"
-              .formatted(rules.kind(), rules.python(), device, e.getMessage()),
-          e);
-    }
-  }
-
-  private static boolean isMissing(String python) {
+  static boolean isMissing(String python) {
     return Path.of(python).isAbsolute() && !Files.isExecutable(Path.of(python));
   }
 
@@ -174,6 +131,31 @@ public final class TorchTrainer implements LocalTrainer {
       return process(rules, device, 1, Path.of(System.getProperty("java.io.tmpdir"))).greeting();
     } catch (TaskRefusedException e) {
       throw failed(e.getMessage().replace(ProcessTrainer.SAYS, ""), e);
+    }
+  }
+
+  /**
+   * The same after {@link TrialSteps} too. They run in plain float32, or they would not compare.
+   */
+  static String trial(EngineRules rules, String device) throws IOException {
+    String software = probe(rules, device);
+    EngineRules plain =
+        new EngineRules(
+            EngineRules.Kind.PYTORCH,
+            rules.python(),
+            null,
+            null,
+            null,
+            rules.environment(),
+            rules.limits());
+    try (ScratchDirectory scratch = ScratchDirectory.create("trial")) {
+      Path exchange = scratch.path().resolve(NAME).toAbsolutePath();
+      try (ProcessTrainer process = process(plain, device, 1, exchange)) {
+        return software
+            + "; product agrees, "
+            + TrialSteps.run(scratch.path(), own -> new TorchTrainer(own, plain, exchange, process))
+                .verdict();
+      }
     }
   }
 
@@ -204,8 +186,7 @@ public final class TorchTrainer implements LocalTrainer {
     if (rules.compile()) {
       command.add("--compile");
     }
-    Map<String, String> environment = new TreeMap<>(System.getenv());
-    environment.keySet().retainAll(PASSED_ON);
+    Map<String, String> environment = new TreeMap<>();
     environment.put("OMP_NUM_THREADS", Integer.toString(threads));
     environment.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID"); // as the driver counts
     // Compiled code is executed: it must not lie where other users can write.

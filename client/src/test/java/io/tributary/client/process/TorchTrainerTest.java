@@ -117,7 +117,7 @@ class TorchTrainerTest {
         ENGINE, SiteData.read(read(source.formatted(EXAMPLES), DataSource.class), null));
   }
 
-  private static LocalTrainer open(JobSpec job, String more) {
+  private static void assumeInstalled() {
     if (installed == null) {
       try {
         installed = new ProcessBuilder(PYTHON, "-c", "import torch").start().waitFor() == 0;
@@ -126,6 +126,10 @@ class TorchTrainerTest {
       }
     }
     assumeTrue(installed, PYTHON + " has no PyTorch: name another in TRIBUTARY_TEST_PYTHON");
+  }
+
+  private static LocalTrainer open(JobSpec job, String more) {
+    assumeInstalled();
     Path own = directory.resolve(kindOfData(job) + more.hashCode());
     return TorchTrainer.choose(rules(more), reference(job), 1, own);
   }
@@ -360,6 +364,13 @@ class TorchTrainerTest {
     }
   }
 
+  @Test
+  void itPassesItsTrialWhateverPrecisionTheSiteTrainsIn() {
+    assumeInstalled();
+    assertThat(EngineTrials.INSTALLED.pyTorch(rules(", precision: bf16"), DEVICE).toString())
+        .matches("yes: PyTorch .* within ...e-0[5-9] of the CPU's");
+  }
+
   // ---- the choice of an engine. A script that only greets stands for PyTorch on a card. ----
 
   private static LocalTrainer chosen(String kind, String answer, String capability, boolean cuda)
@@ -382,16 +393,16 @@ class TorchTrainerTest {
         1,
         directory.resolve("unused"),
         cards,
-        cuda);
+        answer.equals(WORKS) ? new StatedTrials(true, cuda, true) : EngineTrials.INSTALLED);
   }
 
   private static final String WORKS = "{\"hello\": {\"version\": 1}}";
   private static final String FAILS = "{\"refused\": {\"reason\": \"no kernel image\"}}";
 
   @Test
-  void autoTakesPyTorchOnlyWhereNothingElseCanUseTheCard() throws IOException {
+  void autoTakesPyTorchWhereItWorksOnTheCard() throws IOException {
     assertThat(chosen("auto", WORKS, null, false)).isInstanceOf(ModelTrainer.class);
-    assertThat(chosen("auto", WORKS, "8", true)).isInstanceOf(ModelTrainer.class);
+    assertThat(chosen("auto", WORKS, "8", true)).isInstanceOf(TorchTrainer.class);
     assertThat(chosen("auto", WORKS, "8", false)).isInstanceOf(TorchTrainer.class);
     assertThat(chosen("auto", WORKS, "9", true)).isInstanceOf(TorchTrainer.class);
     assertThat(chosen("auto", FAILS, "9", false)).isInstanceOf(ModelTrainer.class);
