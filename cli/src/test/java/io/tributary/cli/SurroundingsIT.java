@@ -1,0 +1,109 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The launchers on machines that are set up unlike a developer's. */
+@EnabledOnOs(OS.LINUX)
+@Timeout(600)
+class SurroundingsIT {
+  private static final String SITE =
+      "{coordinator: {host: localhost, port: 1}, tls: {certificate: c, key: k, ca: a}, home: h, data: %s}";
+
+  @TempDir Path directory;
+
+  /** From a file, so that the locale of this JVM does not touch the script. */
+  private String sh(String script) throws Exception {
+    Files.writeString(directory.resolve("script"), script);
+    ProcessBuilder builder = new ProcessBuilder("sh", "-e", "script").directory(directory.toFile());
+    builder
+        .environment()
+        .keySet()
+        .removeIf(name -> name.matches("LANG|LC_.*|TRIBUTARY_MAVEN_ARGS"));
+    builder.environment().put("T", System.getProperty("tributary.dist") + "/bin/tributary");
+    Process process = builder.redirectErrorStream(true).start();
+    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as("%s", said).isZero();
+    return said;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"LANG=xx_XX.UTF-8", "LC_ALL=C", "LANG=C.UTF-8 LC_TIME=xx_XX.UTF-8"})
+  void aFileWithAnUmlautIsReadUnderAnyLocale(String locale) throws Exception {
+    Files.writeString(directory.resolve("s.yaml"), SITE.formatted("März.csv"));
+    assertThat(
+            sh(
+                "(echo x,y; seq -f %g,a 30) >März.csv; "
+                    + locale
+                    + " \"$T\" client data --config s.yaml; rm März.csv"))
+        .contains("März.csv", "30 rows");
+  }
+
+  @Test
+  @Tag("slow")
+  void everyNativeLibraryLoadsThoughTheTemporaryDirectoryIsNoexec() throws Exception {
+    assumeTrue(
+        sh("mkdir tmp; unshare -m mount -t tmpfs none tmp || echo no").isEmpty(),
+        "needs the right to mount");
+    Files.writeString(
+        directory.resolve("s.yaml"),
+        SITE.formatted("{path: q.sql, database: {url: 'jdbc:sqlite::memory:'}}"));
+    Files.writeString(
+        directory.resolve("q.sql"),
+        "WITH t(x) AS (SELECT 1 UNION SELECT x + 1 FROM t LIMIT 30) SELECT x FROM t");
+    assertThat(
+            sh(
+                """
+                export TRIBUTARY_CACHE=cache TRIBUTARY_JAVA_OPTS="$TRIBUTARY_JAVA_OPTS -Djava.io.tmpdir=$PWD/tmp"
+                unshare -m sh -ec 'mount -t tmpfs -o noexec none tmp
+                  "$T" doctor --self-test
+                  "$T" client data --config s.yaml'
+                """))
+        .contains("BoringSSL", "yes: ND4J on", "self-test         passed", "30 rows");
+    assertThat(directory.resolve("cache/native")).isEmptyDirectory();
+  }
+
+  @Test
+  void aCheckoutForCudaStaysOneUntilItIsToldOtherwise() throws Exception {
+    Files.copy(Path.of("../tributary"), directory.resolve("tributary"));
+    Files.writeString(
+        directory.resolve("mvn"),
+        """
+        #!/bin/sh
+        case "$*" in *-Pcuda*) backend=cuda ;; *) backend=native ;; esac
+        echo $backend >>builds
+        mkdir -p cli/target && cd cli/target && rm -rf tributary
+        [ -z "$FAILS" ] || exit 1
+        mkdir -p tributary/bin tributary/lib/engine
+        touch tributary-cli-1.jar tributary/lib/engine/nd4j-$backend-1.jar
+        echo '#!/bin/sh' >tributary/bin/tributary && chmod +x tributary/bin/tributary
+        """);
+    assertThat(
+            sh(
+                """
+                chmod +x mvn; PATH=$PWD:$PATH
+                mvn -Pcuda; rm builds
+                touch pom.xml; touch -t 200001010000 cli/target/*.jar
+                FAILS=yes sh tributary || sh tributary
+                sh tributary
+                TRIBUTARY_MAVEN_ARGS=-P-cuda sh tributary
+                sh tributary
+                TRIBUTARY_MAVEN_ARGS=-Pcuda sh tributary
+                """))
+        .contains("building for CUDA");
+    assertThat(Files.readAllLines(directory.resolve("builds")))
+        .containsExactly("cuda", "cuda", "native", "cuda");
+  }
+}
