@@ -21,7 +21,7 @@ public final class TokenizerLibrary {
 
   private static Path scratch;
   private static boolean tried;
-  private static Throwable failure; // the JVM tells only the first caller why
+  private static String failure; // the JVM tells only the first caller why
 
   private TokenizerLibrary() {}
 
@@ -39,7 +39,9 @@ public final class TokenizerLibrary {
           | UnsatisfiedLinkError
           | ExceptionInInitializerError
           | AssertionError e) {
-        failure = e;
+        failure =
+            absentOn(System.getProperty("os.name"), System.getProperty("os.arch"))
+                .orElseGet(() -> NativeFailure.explain(e));
       } finally {
         deleteUnpacked();
       }
@@ -47,10 +49,7 @@ public final class TokenizerLibrary {
     }
     if (failure != null) {
       throw UserErrorException.failed(
-          "the native library for tokenizer.json cannot be loaded: "
-              + absentOn(System.getProperty("os.name"), System.getProperty("os.arch"))
-                  .orElseGet(() -> NativeFailure.explain(failure)),
-          failure);
+          "the native library for tokenizer.json cannot be loaded: " + failure);
     }
   }
 
