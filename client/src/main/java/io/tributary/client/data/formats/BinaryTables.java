@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 
-/** Opens Excel workbooks, Parquet files and SAS data sets, whatever their files are called. */
+/** Opens Excel workbooks and Parquet files, whatever their files are called. */
 public final class BinaryTables {
   private BinaryTables() {}
 
@@ -54,7 +54,7 @@ public final class BinaryTables {
           Optional.of(
               GuardedRows.open("workbook or zip archive", () -> WorkbookRows.open(file, sheet)));
       case PARQUET -> Optional.of(GuardedRows.open("Parquet file", () -> ParquetRows.open(file)));
-      case SAS -> Optional.of(GuardedRows.open("SAS data set", () -> SasRows.open(file)));
+
       default -> throw kind.refusal();
     };
   }

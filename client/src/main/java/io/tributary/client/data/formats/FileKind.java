@@ -16,7 +16,10 @@ import java.util.zip.ZipException;
 enum FileKind {
   ZIP("PK[\\x03\\x05\\x07]", "a zip archive", "unpack it, and name the table in it"),
   PARQUET("PAR1\\x15", "a Parquet file", "unpack it"),
-  SAS("\\x00{12}\\xc2\\xea\\x81\\x60", "a SAS data set", "unpack it"),
+  SAS(
+      "\\x00{12}\\xc2\\xea\\x81\\x60",
+      "a SAS data set",
+      "in SAS, export it with `proc export dbms=csv`"),
   ENCRYPTED_PARQUET("PARE.{0,3}\\x00", "an encrypted Parquet file", "write it without encryption"),
   OFFICE(
       "\\xd0\\xcf\\x11\\xe0",
@@ -32,8 +35,7 @@ enum FileKind {
       "in Stata, run `export delimited using data.csv`"),
   SAS_TRANSPORT(
       "HEADER RECORD\\*{7}LIB|\\*\\*COMPRESSED\\*\\* ",
-      "a SAS transport file",
-      "in SAS, save it as sas7bdat, or export it with `proc export dbms=csv`"),
+      "a SAS transport file", "in SAS, export it with `proc export dbms=csv`"),
   R(
       "RD[XAB][23]\\n[XAB]\\n|X\\n\\x00{3}[\\x02\\x03]",
       "an R data file (RData or rds)",
@@ -123,9 +125,7 @@ enum FileKind {
     try (InputStream packed = Files.newInputStream(file);
         InputStream in = new GZIPInputStream(packed)) {
       FileKind kind = of(in.readNBytes(HEAD_BYTES));
-      return kind == ZIP || kind == UNKNOWN || kind == PARQUET || kind == SAS
-          ? GZIPPED_BINARY
-          : kind;
+      return kind == ZIP || kind == UNKNOWN || kind == PARQUET ? GZIPPED_BINARY : kind;
     } catch (ZipException | EOFException e) {
       return TEXT; // its reader reports damage, wherever in the file it is
     }

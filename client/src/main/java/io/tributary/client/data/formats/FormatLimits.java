@@ -5,6 +5,7 @@ final class FormatLimits {
   static final long MAX_UNPACKED_BYTES = 4L << 30;
   static final int MAX_ROW_BYTES = 8 << 20;
   static final int MAX_DEPTH = 64;
+  static final int MAX_DIGITS = 1_000;
 
   private final long room = Runtime.getRuntime().maxMemory() / 3;
   private long held;

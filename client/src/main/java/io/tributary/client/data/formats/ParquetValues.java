@@ -31,7 +31,7 @@ import org.apache.parquet.schema.Type.Repetition;
  */
 final class ParquetValues {
   private static final int JULIAN_DAY_OF_EPOCH = 2_440_588;
-  private static final int MAX_DIGITS = 1_000;
+
   private static final LocalDateTime EPOCH = LocalDate.EPOCH.atStartOfDay();
 
   private ParquetValues() {}
@@ -97,7 +97,7 @@ final class ParquetValues {
     if (isDecimal(field, logical)) {
       int scale = scale(field, logical);
       return bytes -> {
-        FormatLimits.atMost(bytes.length, MAX_DIGITS, "bytes in one number");
+        FormatLimits.atMost(bytes.length, FormatLimits.MAX_DIGITS, "bytes in one number");
         return new BigDecimal(new BigInteger(bytes), scale);
       };
     }
@@ -137,7 +137,8 @@ final class ParquetValues {
 
   private static int scale(SchemaElement field, LogicalType logical) {
     return Objects.checkIndex(
-        logical.isSetDECIMAL() ? logical.getDECIMAL().getScale() : field.getScale(), MAX_DIGITS);
+        logical.isSetDECIMAL() ? logical.getDECIMAL().getScale() : field.getScale(),
+        FormatLimits.MAX_DIGITS);
   }
 
   private static ChronoUnit unit(TimeUnit unit) {

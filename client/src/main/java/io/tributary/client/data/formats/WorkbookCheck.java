@@ -101,6 +101,8 @@ final class WorkbookCheck {
     private int arrayFormulas;
     private boolean sharedString;
     private boolean formula;
+    private boolean number;
+    private long column;
 
     Part(ZipFile zip, ZipEntry entry) throws IOException {
       super(zip.getInputStream(entry), new CRC32());
@@ -169,11 +171,8 @@ final class WorkbookCheck {
           formula = true;
           arrayFormulas += "array".equals(xml.getAttributeValue(null, "t")) ? 1 : 0;
         }
-        case "v" -> {
-          if (sharedString || formula) {
-            value(xml.getElementText());
-          }
-        }
+        case "v" -> value(xml.getElementText());
+        case "row" -> column = 0;
         case "si" -> {
           strings++;
           limits.hold(BYTES_AN_OBJECT, "its texts and styles");
@@ -201,9 +200,9 @@ final class WorkbookCheck {
       if ("d".equals(type)) {
         throw saveAs("a workbook with the dates of Strict Open XML");
       }
-      if (address != null) {
-        FormatLimits.atMost(new CellAddress(address).getColumn() + 1L, MAX_COLUMNS, "columns");
-      }
+      column = 1 + (address == null ? column : new CellAddress(address).getColumn());
+      FormatLimits.atMost(column, MAX_COLUMNS, "columns");
+      number = type == null || type.equals("n");
       searches += arrayFormulas;
       FormatLimits.atMost(searches, MAX_SEARCHES, "cells times array formulas");
       sharedString = "s".equals(type);
@@ -211,6 +210,8 @@ final class WorkbookCheck {
     }
 
     private void value(String text) {
+      FormatLimits.atMost(
+          number ? text.length() : 0, FormatLimits.MAX_DIGITS, "digits in one number");
       if (!text.isEmpty()) {
         hasResults |= formula && !text.equals("0");
         lastStringUsed =
