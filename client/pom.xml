@@ -90,6 +90,12 @@
       <version>2.0.3</version>
     </dependency>
     <dependency>
+      <!-- For lossless JPEG alone. -->
+      <groupId>com.twelvemonkeys.imageio</groupId>
+      <artifactId>imageio-jpeg</artifactId>
+      <version>3.15.0</version>
+    </dependency>
+    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>

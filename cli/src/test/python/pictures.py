@@ -5,9 +5,9 @@ from pathlib import Path
 
 import numpy as np
 import pydicom
-from PIL import Image
+from PIL import Image, ImageOps
 from pydicom.dataset import Dataset, FileMetaDataset
-from pydicom.pixel_data_handlers.util import apply_modality_lut, apply_windowing
+from pydicom.pixel_data_handlers.util import apply_color_lut, apply_modality_lut, apply_windowing, convert_color_space
 
 out, random = Path(sys.argv[1]), np.random.default_rng(1)
 (out / "pictures").mkdir()
@@ -27,7 +27,16 @@ def dicom(name, data):
 
 for name in "CT_small.dcm", "MR_small.dcm", "MR_small_implicit.dcm", "SC_rgb_small_odd.dcm":
     dicom(name, pydicom.dcmread(samples / name))
-(out / "compressed.dcm").write_bytes((samples / "MR_small_RLE.dcm").read_bytes())
+for name in "MR_small_RLE.dcm", "MR_small_bigendian.dcm", "image_dfl.dcm", "SC_rgb_rle.dcm":
+    dicom(name, pydicom.dcmread(samples / name))
+# This pydicom decodes no lossless JPEG, but has the same image in RLE.
+(out / "pictures/lossless.dcm").write_bytes((samples / "SC_rgb_jpeg_gdcm.dcm").read_bytes())
+(out / "lossless.dcm").write_bytes((out / "SC_rgb_rle.dcm").read_bytes())
+for name in "SC_rgb_jpeg_dcmtk.dcm", "SC_ybr_full_422_uncompressed.dcm":
+    (out / "pictures" / name).write_bytes((samples / name).read_bytes())
+    rgb = convert_color_space(pydicom.dcmread(samples / name).pixel_array, "YBR_FULL", "RGB")
+    (rgb / 255).astype("<f4").tofile(out / name)
+(out / "compressed.dcm").write_bytes((samples / "MR_small_jp2klossless.dcm").read_bytes())
 
 for number, function in enumerate(["LINEAR", "LINEAR_EXACT", "SIGMOID"] * 2):
     data, icon = Dataset(), Dataset()
@@ -44,6 +53,14 @@ for number, function in enumerate(["LINEAR", "LINEAR_EXACT", "SIGMOID"] * 2):
     data["IconImageSequence"].is_undefined_length = True
     data.PixelData = random.integers(-1000 * (number % 2), 1500, 35).astype("<i2").tobytes()
     dicom(f"made-{number}.dcm", data)
+
+data.PhotometricInterpretation, data.PixelRepresentation = "PALETTE COLOR", 0
+data.PixelData = np.arange(35, dtype="<u2").tobytes()
+for channel in range(3):
+    data.add_new(0x00281101 + channel, "US", [20, 5, 16])
+    data.add_new(0x00281201 + channel, "OW", random.bytes(40))
+data.save_as(out / "pictures/palette.dcm", write_like_original=False)
+(apply_color_lut(data.pixel_array, data) / 65535).astype("<f4").tofile(out / "palette.dcm")
 
 colours = Image.fromarray(random.integers(0, 256, (5, 7, 3), "u1"))
 for mode, ending in (
@@ -62,3 +79,11 @@ for mode, ending in (
 deep = random.integers(0, 65536, (5, 7), "u2")
 Image.fromarray(deep).save(out / "pictures/deep.png")
 (deep / 65535).astype("<f4").tofile(out / "deep.png")
+
+for orientation in range(1, 9):
+    for name in f"exif-{orientation}.png", f"exif-{orientation}.jpg":
+        exif = Image.Exif()
+        exif[0x0112], exif.endian = orientation, "<>"[orientation % 2]
+        colours.save(out / "pictures" / name, exif=exif.tobytes(), subsampling=0)
+        read = ImageOps.exif_transpose(Image.open(out / "pictures" / name))
+        (np.asarray(read) / 255).astype("<f4").tofile(out / name)

@@ -171,7 +171,7 @@ class MoreDataTest extends ExampleFederation {
     String said = new String(oracle.getInputStream().readAllBytes(), UTF_8);
     assertThat(oracle.waitFor()).as("%s", said).isZero();
     Map<Path, Picture> read = pictures(directory.resolve("pictures"));
-    assertThat(read).hasSize(18);
+    assertThat(read).hasSize(42);
     for (var each : read.entrySet()) {
       float[] ours = new float[each.getValue().size().values()];
       each.getValue().read(each.getValue().size().channels(), ours);

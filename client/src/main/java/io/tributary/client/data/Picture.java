@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.images.Pixels;
 import io.tributary.common.model.ImageSize;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -19,12 +20,30 @@ public record Picture(ImageSize size, byte[] bytes) {
     }
   }
 
+  /** A decoded image at a new size, or at its own if that is null. */
+  static Picture of(Pixels image, ImageSize to) {
+    if (to != null) {
+      return of(
+          new ImageSize(to.width(), to.height(), image.channels()),
+          image.deep(),
+          i -> mean(image, to, i));
+    }
+    if (image.width() * image.height() * image.channels() > ImageSize.MAX_VALUES) {
+      throw new IllegalArgumentException(
+          "its %s x %s pixels are too many without data.resize or --resize"
+              .formatted(image.width(), image.height()));
+    }
+    return of(
+        new ImageSize(image.width(), image.height(), image.channels()),
+        image.deep(),
+        image.values());
+  }
+
   /** Rounds values from 0 to 1 to 8 or 16 bits. */
-  static Picture of(ImageSize size, boolean deep, IntToDoubleFunction value) {
+  private static Picture of(ImageSize size, boolean deep, IntToDoubleFunction value) {
     ByteBuffer bytes = ByteBuffer.allocate(size.values() * (deep ? 2 : 1));
     for (int i = 0; bytes.hasRemaining(); i++) {
-      long level =
-          Math.round(Math.max(0, Math.min(1, value.applyAsDouble(i))) * (deep ? 0xffff : 0xff));
+      int level = level(value.applyAsDouble(i), deep);
       if (deep) {
         bytes.put((byte) (level >> 8));
       }
@@ -67,29 +86,41 @@ public record Picture(ImageSize size, byte[] bytes) {
     }
   }
 
-  /** Each new pixel is the mean of those that it touches. */
   Picture resized(ImageSize to) {
-    int channels = size.channels();
-    return to == null || misfit(to).isEmpty()
+    return to == null
         ? this
         : of(
-            new ImageSize(to.width(), to.height(), channels),
-            bytes.length > size.values(),
-            i -> {
-              int column = i / channels % to.width();
-              int row = i / channels / to.width();
-              double sum = 0;
-              int count = 0;
-              for (int y = row * size.height() / to.height();
-                  y * to.height() < (row + 1) * size.height();
-                  y++) {
-                for (int x = column * size.width() / to.width();
-                    x * to.width() < (column + 1) * size.width();
-                    x++, count++) {
-                  sum += at((y * size.width() + x) * channels + i % channels);
-                }
-              }
-              return sum / count;
-            });
+            new Pixels(
+                size.width(),
+                size.height(),
+                size.channels(),
+                bytes.length > size.values(),
+                this::at),
+            to);
+  }
+
+  /** The mean of the pixels that a new one touches. */
+  private static double mean(Pixels from, ImageSize to, int i) {
+    int channels = from.channels();
+    int column = i / channels % to.width();
+    int row = i / channels / to.width();
+    double sum = 0;
+    int count = 0;
+    for (int y = row * from.height() / to.height();
+        y * to.height() < (row + 1) * from.height();
+        y++) {
+      for (int x = column * from.width() / to.width();
+          x * to.width() < (column + 1) * from.width();
+          x++, count++) {
+        double value =
+            from.values().applyAsDouble((y * from.width() + x) * channels + i % channels);
+        sum += level(value, from.deep()) / (from.deep() ? 65_535f : 255f);
+      }
+    }
+    return sum / count;
+  }
+
+  private static int level(double value, boolean deep) {
+    return (int) Math.round(Math.max(0, Math.min(1, value)) * (deep ? 0xffff : 0xff));
   }
 }

@@ -1,34 +1,29 @@
 package io.tributary.client.data;
 
-import io.tributary.common.config.BoundedFile;
+import io.tributary.client.data.images.ImageFiles;
+import io.tributary.client.data.images.Images;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ImageSize;
-import java.awt.image.BufferedImage;
-import java.awt.image.IndexColorModel;
 import java.io.BufferedInputStream;
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import java.util.zip.CRC32;
 import java.util.zip.GZIPInputStream;
-import javax.imageio.ImageIO;
-import javax.imageio.ImageReader;
-import javax.imageio.stream.MemoryCacheImageInputStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads PNG, JPEG and DICOM in folders by label, and IDX files. */
 public final class Pictures {
-  private static final int MAX_FILE_BYTES = 128 << 20;
+  private static final Logger LOG = LoggerFactory.getLogger(Pictures.class);
   private static final int FILES_LOOKED_AT = 16;
   private static final int MAX_BROKEN_NAMED = 10;
   private static final String IDX = "images([-.])idx3(-ubyte(\\.gz)?)$";
@@ -42,14 +37,14 @@ public final class Pictures {
 
   private Pictures() {}
 
-  /** Whether one of the first files is named as pictures are. */
+  /** Whether one of the first files is an image. */
   static boolean areAt(Path path) {
     try (Stream<Path> files = Files.walk(path)) {
       return files
           .filter(
               file -> Files.isRegularFile(file) && !("/" + path.relativize(file)).contains("/."))
           .limit(FILES_LOOKED_AT)
-          .anyMatch(file -> file.toString().matches("(?is).*(\\.(png|jpe?g|dcm)|" + IDX + ")"));
+          .anyMatch(file -> file.toString().matches("(?is).*" + IDX) || ImageFiles.isImage(file));
     } catch (IOException | UncheckedIOException e) {
       return false; // whoever reads it says why
     }
@@ -62,7 +57,8 @@ public final class Pictures {
    */
   public static void read(DataSource source, DataLimits limits, Sink sink) {
     List<String> broken = new ArrayList<>();
-    for (Path file : DataFiles.at(source.location(), limits)) {
+    List<Path> multiFrame = new ArrayList<>();
+    for (Path file : ImageFiles.among(source.location(), DataFiles.at(source.location(), limits))) {
       String name = file.getFileName().toString();
       try {
         if (name.matches(".*" + IDX)) {
@@ -72,11 +68,15 @@ public final class Pictures {
               source.resize(),
               sink);
         } else if (!name.matches(".*labels[-.]idx1-ubyte(\\.gz)?")) {
-          sink.picture(
+          String label = Objects.toString(DataFiles.folder(source.location(), file), "");
+          Images.read(
               file,
-              1,
-              Objects.toString(DataFiles.folder(source.location(), file), ""),
-              decode(BoundedFile.read(file, MAX_FILE_BYTES)).resized(source.resize()));
+              (pixels, frame) -> {
+                if (frame == 2) {
+                  multiFrame.add(file);
+                }
+                sink.picture(file, frame, label, Picture.of(pixels, source.resize()));
+              });
         }
       } catch (UserErrorException | UncheckedIOException e) {
         throw e;
@@ -93,64 +93,11 @@ public final class Pictures {
     if (!broken.isEmpty()) {
       throw Rows.failed(String.join("\n  ", broken), null);
     }
-  }
-
-  static Picture decode(byte[] file) throws IOException {
-    if (Dicom.is(file)) {
-      return Dicom.read(file);
-    }
-    int magic = file.length < 2 ? 0 : ByteBuffer.wrap(file).getChar();
-    if (magic != 0x8950 && magic != 0xffd8) {
-      throw new IOException("it is neither PNG, JPEG nor DICOM");
-    }
-    if (magic == 0x8950) {
-      requireChecksums(ByteBuffer.wrap(file));
-    }
-    ImageReader reader =
-        ImageIO.getImageReadersByFormatName(magic == 0x8950 ? "png" : "jpeg").next();
-    try (MemoryCacheImageInputStream in =
-        new MemoryCacheImageInputStream(new ByteArrayInputStream(file))) {
-      List<String> damage = new ArrayList<>(); // of a JPEG that is cut, the reader only warns
-      reader.addIIOReadWarningListener((any, warning) -> damage.add(warning));
-      reader.setInput(in, true, true);
-      int width = new ImageSize(reader.getWidth(0), reader.getHeight(0), 1).width();
-      BufferedImage image = reader.read(0);
-      int colours = image.getColorModel().getNumColorComponents();
-      if (!damage.isEmpty() || colours > 3) {
-        throw new IOException(damage.isEmpty() ? "its colours are CMYK" : damage.get(0));
-      }
-      ImageSize size = new ImageSize(width, image.getHeight(), colours);
-      if (image.getColorModel() instanceof IndexColorModel) {
-        return Picture.of(
-            size,
-            false,
-            i -> (image.getRGB(i / 3 % width, i / 3 / width) >> (16 - 8 * (i % 3)) & 0xff) / 255.0);
-      }
-      // The samples as they are stored: getRGB would bend grey by a gamma.
-      double white = (1 << image.getSampleModel().getSampleSize(0)) - 1;
-      return Picture.of(
-          size,
-          white > 0xff,
-          i ->
-              image.getRaster().getSample(i / colours % width, i / colours / width, i % colours)
-                  / white);
-    } finally {
-      reader.dispose();
-    }
-  }
-
-  /** Java's reader of PNG does not look at them. */
-  private static void requireChecksums(ByteBuffer png) throws IOException {
-    for (int at = 8, type = 0; type != 0x49454e44; at += 12 + png.getInt(at)) { // up to IEND
-      if (png.limit() - at < 12 || Integer.toUnsignedLong(png.getInt(at)) > png.limit() - at - 12) {
-        throw new EOFException();
-      }
-      CRC32 sum = new CRC32();
-      sum.update(png.slice(at + 4, 4 + png.getInt(at)));
-      if ((int) sum.getValue() != png.getInt(at + 8 + png.getInt(at))) {
-        throw new IOException("a checksum in it is wrong");
-      }
-      type = png.getInt(at + 4);
+    if (!multiFrame.isEmpty()) {
+      LOG.warn(
+          "DICOM files with several frames: {}, such as {}. Each frame is a record of its own, also for the held-out split and for DP-SGD",
+          multiFrame.size(),
+          multiFrame.get(0));
     }
   }
 

@@ -1,0 +1,66 @@
+package io.tributary.client.data.images;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tells the images in a directory from what systems, viewers and people leave beside them. */
+public final class ImageFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(ImageFiles.class);
+  private static final Pattern LITTER =
+      Pattern.compile(
+          "(?is)(eh)?thumbs.*\\.db.*|desktop\\.ini|picasa\\.ini|icon\r|dicomdir|.*zone\\.identifier|__macosx|@eadir|\\$recycle\\.bin|.*\\.(xmp|aae)");
+  private static final Pattern DOCUMENT =
+      Pattern.compile(
+          "(?is)readme|licen[cs]e|.*\\.(txt|md|csv|tsv|json|xml|ya?ml|html?|xlsx?|docx?|pdf|log|ini|inf|lnk|url)");
+
+  private ImageFiles() {}
+
+  /** Whether it is named as an image is, or is DICOM, whose files often have no ending. */
+  public static boolean isImage(Path file) {
+    if (file.toString().matches("(?is).*\\.(png|jpe?g|jfif|dcm|dicom)")) {
+      return true;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      return DicomParser.hasPreamble(in.readNBytes(DicomParser.HEAD_BYTES));
+    } catch (IOException e) {
+      return false; // whoever reads it says why
+    }
+  }
+
+  /**
+   * The files without litter and, with a warning, without documents. Images of other formats stay,
+   * to be refused.
+   */
+  public static List<Path> among(Path directory, List<Path> files) {
+    Map<Boolean, List<Path>> byDocument =
+        files.stream()
+            .filter(
+                file ->
+                    StreamSupport.stream(directory.relativize(file).spliterator(), false)
+                        .noneMatch(name -> LITTER.matcher(name.toString()).matches()))
+            .collect(
+                Collectors.partitioningBy(
+                    file -> DOCUMENT.matcher(file.getFileName().toString()).matches()));
+    List<Path> documents = byDocument.get(true);
+    List<Path> images = byDocument.get(false);
+    if (images.isEmpty()) {
+      return documents; // to be refused by name
+    }
+    if (!documents.isEmpty()) {
+      LOG.warn(
+          "files that are no images are left out: {}, such as {}",
+          documents.size(),
+          documents.get(0));
+    }
+    return images;
+  }
+}
