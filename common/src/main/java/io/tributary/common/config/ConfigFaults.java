@@ -146,7 +146,9 @@ final class ConfigFaults {
     Position at = Position.of(wrong.getProblemMark());
     Position opened = wrong.getContextMark() == null ? at : Position.of(wrong.getContextMark());
     String noColon = "a colon and a space are missing behind the key: write `key: value`";
-    if (problem.startsWith("could not find expected ':'")) {
+    if (wrong instanceof YamlAliases.Refusal) {
+      return fault(Optional.of(at), problem, e);
+    } else if (problem.startsWith("could not find expected ':'")) {
       return fault(Optional.of(opened), noColon, e);
     } else if (problem.startsWith("mapping values are not allowed")) {
       if (line(at.line).substring(0, Math.min(at.column, line(at.line).length())).contains(": ")) {

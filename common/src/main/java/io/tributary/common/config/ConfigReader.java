@@ -28,7 +28,6 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -62,9 +61,17 @@ public final class ConfigReader {
   private static final Map<String, String> TELLTALES =
       Map.of("coordinator", "a site's", "listen", "a coordinator's", "rounds", "a job's");
 
-  private static final int MAX_NESTING = 32;
+  static final int MAX_NESTING = 32;
 
-  private static final ObjectMapper YAML = configure(YAMLMapper.builder(yamlFactory())).build();
+  /** Where a text is wanted, {@code No} is that word. */
+  static final ObjectMapper YAML =
+      configure(YAMLMapper.builder(yamlFactory()))
+          .enable(DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
+          .withCoercionConfig(
+              LogicalType.Textual,
+              config -> config.setCoercion(CoercionInputShape.Boolean, CoercionAction.TryConvert))
+          .build();
+
   private static final ObjectMapper JSON =
       configure(JsonMapper.builder(jsonFactory())).addModule(new FormerKeys()).build();
 
@@ -126,18 +133,19 @@ public final class ConfigReader {
     }
   }
 
-  /** The bytes of a configuration file: UTF-8, and within the bound. */
+  /** The bytes of a configuration file that is within the bound, converted to UTF-8. */
   public static byte[] bytesOf(Path file) {
     try {
-      byte[] bytes = BoundedFile.read(file, MAX_CONFIG_BYTES);
-      StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
-      return bytes;
+      return YamlEncoding.toUtf8(BoundedFile.read(file, MAX_CONFIG_BYTES), file);
     } catch (NoSuchFileException e) {
       throw usage(file + " does not exist: give the path of a YAML file", e);
     } catch (BoundedFile.FileTooLargeException e) {
       throw usage(file + " has more than the " + MAX_CONFIG_BYTES + " bytes that are read", e);
     } catch (CharacterCodingException e) {
-      throw usage(file + " is not UTF-8 text: save it as UTF-8", e);
+      throw usage(
+          file
+              + " is a binary file, or text in an unknown or mixed encoding: give a YAML file, saved as UTF-8",
+          e);
     } catch (IOException e) {
       throw failed(
           file + " cannot be read (" + reason(e) + "): check that it is a file you may read", e);
@@ -178,6 +186,10 @@ public final class ConfigReader {
     }
   }
 
+  static Map<String, JavaType> keysOf(ObjectMapper mapper, JavaType record) {
+    return KEYS.computeIfAbsent(record, type -> keys(mapper, type));
+  }
+
   /** Both mappers name keys alike. */
   private static Map<String, JavaType> keys(ObjectMapper mapper, JavaType type) {
     Map<String, JavaType> known = new TreeMap<>();
@@ -209,7 +221,7 @@ public final class ConfigReader {
     if (node == null || !node.isObject() || !type.isRecordType()) {
       return; // a value of the wrong kind is reported with its key and place by the reading itself
     }
-    Map<String, JavaType> known = KEYS.computeIfAbsent(type, record -> keys(mapper, record));
+    Map<String, JavaType> known = keysOf(mapper, type);
     String group = parent.isEmpty() ? "" : parent + ".";
     for (Map.Entry<String, JsonNode> entry : node.properties()) {
       String key = group + entry.getKey();
@@ -281,19 +293,19 @@ public final class ConfigReader {
     LoaderOptions options = new LoaderOptions();
     options.setAllowDuplicateKeys(false);
     options.setCodePointLimit(MAX_CONFIG_BYTES);
-    options.setMaxAliasesForCollections(0);
+    options.setMaxAliasesForCollections(MAX_CONFIG_BYTES); // YamlAliases bounds what they repeat
     options.setNestingDepthLimit(MAX_NESTING);
     return options;
   }
 
   private static YAMLFactory yamlFactory() {
     YAMLFactory factory =
-        YAMLFactory.builder()
-            .loaderOptions(loaderOptions())
-            .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
-            .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
-            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-            .build();
+        new YamlDialect(
+            YAMLFactory.builder()
+                .loaderOptions(loaderOptions())
+                .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
+                .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
+                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION));
     factory.setStreamReadConstraints(constraints());
     return factory;
   }

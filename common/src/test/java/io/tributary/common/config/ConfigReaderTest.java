@@ -98,7 +98,11 @@ class ConfigReaderTest {
           retries: [1]                  | 1,10 retries is a list but must be a whole number
           retries: 99999999999          | 1,10 retries is 99999999999, which is too large
           quiet: maybe                  | 1,8 quiet is the text "maybe" but must be true or false
-          listen: {host: no}            | 1,16 listen.host is false but must be a text: put it in quotes
+          listen: {host: [a]}           | 1,16 listen.host is a list but must be a text: put it in quotes
+          listen: {host: *a}            | 1,16 the alias *a has no anchor &a
+          listen: &a {host: *a}         | 1,19 the alias *a has no anchor &a that ends above it
+          listen: {<<: 1}               | 1,10 the merge key << takes a group of keys
+          listen: {host: !ENV a}        | 1,16 !ENV is a YAML tag
           listen: a                     | 1,9 listen is the text "a" but must be a group of keys
           listen: {port:1}              | 1,10 unknown key listen.port:1: write a space behind the colon
           listen: {prot: 1}             | 1,10 unknown key listen.prot: did you mean listen.port?
@@ -169,11 +173,11 @@ class ConfigReaderTest {
   }
 
   @Test
-  void aFileThatIsNotUtf8IsRefused() throws IOException {
+  void aFileOfTwoEncodingsIsRefused() throws IOException {
     Path file = directory.resolve("latin.yaml");
-    Files.write(file, new byte[] {'#', (byte) 0xe9, '\n'});
+    Files.write(file, new byte[] {'#', (byte) 0xe9, (byte) 0xc3, (byte) 0xa9, '\n'});
     assertThatThrownBy(() -> ConfigReader.readYaml(file, Outer.class))
-        .hasMessageContaining("is not UTF-8");
+        .hasMessageContaining("mixed encoding");
   }
 
   @Test
