@@ -7,6 +7,7 @@ import io.tributary.common.config.OldSpelling;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.config.YamlTree;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
@@ -65,12 +66,12 @@ public final class JobChanges {
       Path file, String option, Map<String, String> set, IntSupplier sites) {
     Path directory = file.toAbsolutePath().getParent();
     JobSpec stated = JobFiles.read(file, sites);
-    ObjectNode tree = ConfigReader.readYamlKeys(file);
+    ObjectNode tree =
+        (ObjectNode) YamlTree.read(ConfigReader.bytesOf(file), file.toString(), JobSpec.class);
     if (!JobFiles.fromYaml(ConfigReader.toYaml(tree), directory, file.toString(), sites)
         .equals(stated)) {
       throw UserErrorException.usage(
-          file
-              + " has a value that changes when it is written again, such as the class 01: rename it");
+          file + " has a value that changes when it is written again: rename it");
     }
     change(tree, option, set);
     String source = file + " with " + set;
@@ -104,10 +105,11 @@ public final class JobChanges {
     for (Map.Entry<String, String> change : set.entrySet()) {
       String[] path = path(option, change.getKey());
       JsonNode value =
-          ConfigReader.readYamlText(
+          YamlTree.read(
               change.getValue().getBytes(StandardCharsets.UTF_8),
-              JsonNode.class,
-              option + " " + change.getKey());
+              option + " " + change.getKey(),
+              JobSpec.class,
+              path);
       parent(tree, path, option).set(path[path.length - 1], value);
     }
   }

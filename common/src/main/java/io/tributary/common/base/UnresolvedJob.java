@@ -1,14 +1,11 @@
 package io.tributary.common.base;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.Word;
+import io.tributary.common.config.YamlTree;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -42,28 +39,18 @@ public final class UnresolvedJob {
   private final String source;
   private final List<String> classes;
 
-  /**
-   * The names of classes as they are written: a tree would turn {@code 01} into 1 and {@code no}
-   * into false.
-   */
-  @JsonIgnoreProperties(ignoreUnknown = true)
-  static final class Words {
-    @JsonProperty Words data;
-    @JsonProperty Words label;
-
-    @JsonProperty
-    @JsonDeserialize(contentUsing = Word.class)
-    List<String> classes;
-  }
-
-  private UnresolvedJob(ObjectNode keys, Words data, String source) {
+  private UnresolvedJob(ObjectNode keys, String source) {
     this.keys = keys;
     this.source = source;
-    boolean inLabel = data != null && data.label != null && data.label.classes != null;
-    this.classes = inLabel ? data.label.classes : data == null ? null : data.classes;
-    if (classes != null) {
-      classes.forEach(keys.withObject(inLabel ? "/data/label" : "/data").putArray("classes")::add);
+    JsonNode data = keys.path("data");
+    JsonNode names =
+        (data.path("label").hasNonNull("classes") ? data.get("label") : data).path("classes");
+    if (!names.isMissingNode()
+        && !names.isNull()
+        && !(names.isArray() && names.valueStream().allMatch(JsonNode::isTextual))) {
+      throw refused("the classes under data are %s but must be a list of names".formatted(names));
     }
+    this.classes = names.isArray() ? names.valueStream().map(JsonNode::asText).toList() : null;
     for (Map.Entry<String, JsonNode> stated : keys.get("model").properties()) {
       if (!MODEL_KEYS.contains(stated.getKey())) {
         Optional<String> meant = ClosestName.of(stated.getKey(), MODEL_KEYS);
@@ -82,11 +69,9 @@ public final class UnresolvedJob {
   /** Reads the text of a job's file; empty if it does not say {@code model.from}. */
   public static Optional<UnresolvedJob> of(byte[] yaml, String source) {
     return new String(yaml, StandardCharsets.UTF_8).contains("from")
-            && ConfigReader.readYamlText(yaml, JsonNode.class, source) instanceof ObjectNode keys
+            && YamlTree.read(yaml, source, JobSpec.class) instanceof ObjectNode keys
             && keys.path("model").has("from")
-        ? Optional.of(
-            new UnresolvedJob(
-                keys, ConfigReader.readYamlText(yaml, Words.class, source).data, source))
+        ? Optional.of(new UnresolvedJob(keys, source))
         : Optional.empty();
   }
 
