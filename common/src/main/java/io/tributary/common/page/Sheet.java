@@ -203,8 +203,7 @@ public record Sheet(List<Section> sections) {
                               value == null || value instanceof Number
                                   ? Objects.toString(value, "")
                                   : '"'
-                                      + oneLine(Cell.of(value).text())
-                                          .replaceFirst("^(?=\\s*[-=+@])", "'")
+                                      + CsvCells.text(oneLine(Cell.of(value).text()))
                                           .replace("\"", "\"\"")
                                       + '"')
                       .collect(Collectors.joining(",", "", "\n")))

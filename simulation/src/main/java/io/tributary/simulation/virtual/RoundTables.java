@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.page.CsvCells;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
@@ -113,7 +114,7 @@ final class RoundTables {
       JsonNode cells = Json.MAPPER.valueToTree(line);
       List<String> values = new ArrayList<>();
       for (String column : columns) {
-        values.add(cells.findPath(column).asText(""));
+        values.add(CsvCells.text(cells.findPath(column).asText("")));
       }
       printer.printRecord(values);
     }
