@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -148,6 +149,8 @@ final class ConfigFaults {
     String noColon = "a colon and a space are missing behind the key: write `key: value`";
     if (wrong instanceof YamlAliases.Refusal) {
       return fault(Optional.of(at), problem, e);
+    } else if (line(at.line).startsWith("```")) {
+      return fault(Optional.of(at), "this is a Markdown code fence: delete the lines with ```", e);
     } else if (problem.startsWith("could not find expected ':'")) {
       return fault(Optional.of(opened), noColon, e);
     } else if (problem.startsWith("mapping values are not allowed")) {
@@ -262,6 +265,13 @@ final class ConfigFaults {
     message.append(": ").append(OneLine.of(withoutPassword(what), MAX_MESSAGE_CHARACTERS));
     if (yaml != null && position.isPresent()) {
       Position at = position.get();
+      IntStream.of(at.line, Math.max(0, at.line - 1))
+          .filter(near -> line(near).matches("(?s)[^#]*[\u00a0\u2007\u202f].*"))
+          .findFirst()
+          .ifPresent(
+              near ->
+                  message.append(
+                      " (line %s has a no-break space: type an ordinary one)".formatted(near + 1)));
       int from = Math.max(0, at.column - MAX_LINE_CHARACTERS / 2);
       String line = withoutPassword(line(at.line));
       String shown = OneLine.of(line.substring(Math.min(from, line.length())), MAX_LINE_CHARACTERS);

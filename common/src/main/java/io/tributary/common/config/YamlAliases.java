@@ -21,7 +21,7 @@ import org.yaml.snakeyaml.parser.Parser;
  */
 final class YamlAliases {
   /** Most that all aliases together stand for, in characters; a bracket or a comma is one. */
-  private static final int MAX_REPEATED = 4 * ConfigReader.MAX_CONFIG_BYTES;
+  private static final int MAX_REPEATED = 1 << 20;
 
   /** A fault that is worded for users already. */
   static final class Refusal extends MarkedYAMLException {

@@ -59,7 +59,7 @@ final class YamlDialect extends YAMLFactory {
             (token == JsonToken.VALUE_NUMBER_FLOAT && text.contains(":"))
                 || (token == JsonToken.VALUE_NULL
                     && _parsingContext.inArray()
-                    && text.equalsIgnoreCase("null"));
+                    && text.matches("NULL|Null"));
         return word ? JsonToken.VALUE_STRING : token;
       }
     };

@@ -108,4 +108,12 @@ class YamlDialectTest {
       assertThat(ConfigReader.readYaml(file, Entry.class).name()).isEqualTo("März €");
     }
   }
+
+  @Test
+  void shouldNameWhatPastingBringsAlong() {
+    assertThatThrownBy(() -> read("```yaml\nname: a\n```", Entry.class))
+        .hasMessageContaining("Markdown");
+    assertThatThrownBy(() -> read("name:\u00a0a\nseed: 1", Entry.class))
+        .hasMessageContaining("line 1 has a no-break space");
+  }
 }
