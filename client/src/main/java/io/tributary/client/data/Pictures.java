@@ -58,7 +58,7 @@ public final class Pictures {
   public static void read(DataSource source, DataLimits limits, Sink sink) {
     List<String> broken = new ArrayList<>();
     List<Path> multiFrame = new ArrayList<>();
-    for (Path file : ImageFiles.among(source.location(), DataFiles.at(source.location(), limits))) {
+    for (Path file : ImageFiles.among(DataFiles.at(source.location(), limits))) {
       String name = file.getFileName().toString();
       try {
         if (name.matches(".*" + IDX)) {

@@ -54,7 +54,7 @@ final class SheetChoice {
       throw new RefusedTableException(
           "the workbook has several sheets that could be the table ("
               + names(sheets)
-              + "): state data.sheet in the site's file, or save the one sheet as a file of its own");
+              + "): state data.sheet in the site's file, or give --sheet");
     }
     return visible.get(0).sheet();
   }

@@ -8,16 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the images in a directory from what systems, viewers and people leave beside them. */
+/** Tells the images in a directory from what viewers and people leave beside them. */
 public final class ImageFiles {
   private static final Logger LOG = LoggerFactory.getLogger(ImageFiles.class);
-  private static final Pattern LITTER =
-      Pattern.compile(
-          "(?is)(eh)?thumbs.*\\.db.*|desktop\\.ini|picasa\\.ini|icon\r|dicomdir|.*zone\\.identifier|__macosx|@eadir|\\$recycle\\.bin|.*\\.(xmp|aae)");
+  private static final Pattern SIDECAR =
+      Pattern.compile("(?is)dicomdir|picasa\\.ini|.*(\\.(xmp|aae)|zone\\.identifier|encryptable)");
   private static final Pattern DOCUMENT =
       Pattern.compile(
           "(?is)readme|licen[cs]e|.*\\.(txt|md|csv|tsv|json|xml|ya?ml|html?|xlsx?|docx?|pdf|log|ini|inf|lnk|url)");
@@ -37,16 +35,13 @@ public final class ImageFiles {
   }
 
   /**
-   * The files without litter and, with a warning, without documents. Images of other formats stay,
-   * to be refused.
+   * The files without sidecars and, with a warning, without documents. Images of other formats
+   * stay, to be refused.
    */
-  public static List<Path> among(Path directory, List<Path> files) {
+  public static List<Path> among(List<Path> files) {
     Map<Boolean, List<Path>> byDocument =
         files.stream()
-            .filter(
-                file ->
-                    StreamSupport.stream(directory.relativize(file).spliterator(), false)
-                        .noneMatch(name -> LITTER.matcher(name.toString()).matches()))
+            .filter(file -> !SIDECAR.matcher(file.getFileName().toString()).matches())
             .collect(
                 Collectors.partitioningBy(
                     file -> DOCUMENT.matcher(file.getFileName().toString()).matches()));

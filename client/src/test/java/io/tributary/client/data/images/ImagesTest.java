@@ -169,20 +169,12 @@ class ImagesTest {
   }
 
   @Test
-  void shouldLeaveOutLitterButNoImageOfAnotherFormat() {
+  void shouldLeaveOutSidecarsButNoImageOfAnotherFormat() {
     Path top = Path.of("scans");
     List<Path> files =
-        Stream.of(
-                "a/1.png",
-                "a/IM1",
-                "a/2.tif",
-                "a/Thumbs.db",
-                "Desktop.ini",
-                "DICOMDIR",
-                "README.txt",
-                "a/@eaDir/1.jpg")
+        Stream.of("a/1.png", "a/IM1", "a/2.tif", "a/1.xmp", "DICOMDIR", "README.txt")
             .map(top::resolve)
             .toList();
-    assertThat(ImageFiles.among(top, files)).isEqualTo(files.subList(0, 3));
+    assertThat(ImageFiles.among(files)).isEqualTo(files.subList(0, 3));
   }
 }
