@@ -5,8 +5,10 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataReading;
+import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCopies;
+import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.train.DataForJob;
@@ -16,11 +18,14 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TextModelConfig;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -46,6 +51,7 @@ import java.util.stream.Collectors;
  * @param forJob what the job makes of it, or null without a job
  * @param problems all findings, the worst first
  * @param problemsLeftOut how many more there were
+ * @param layouts how the files were read
  */
 public record DataReport(
     String path,
@@ -64,7 +70,48 @@ public record DataReport(
     long unlabelled,
     DataForJob forJob,
     List<DataProblem> problems,
-    long problemsLeftOut) {
+    long problemsLeftOut,
+    List<FileLayout> layouts) {
+
+  /** Without layouts. */
+  public DataReport(
+      String path,
+      String format,
+      String encoding,
+      int files,
+      int rows,
+      int emptyTexts,
+      int texts,
+      long bytes,
+      int copies,
+      String tokenizer,
+      Long tokens,
+      TextLengths lengths,
+      List<Label> labels,
+      long unlabelled,
+      DataForJob forJob,
+      List<DataProblem> problems,
+      long problemsLeftOut) {
+    this(
+        path,
+        format,
+        encoding,
+        files,
+        rows,
+        emptyTexts,
+        texts,
+        bytes,
+        copies,
+        tokenizer,
+        tokens,
+        lengths,
+        labels,
+        unlabelled,
+        forJob,
+        problems,
+        problemsLeftOut,
+        List.of());
+  }
 
   private static final int NAMED = 20;
   private static final int SHOWN_LABELS = 50;
@@ -114,7 +161,7 @@ public record DataReport(
     return new DataReport(
         reading.source().path(),
         reading.source().format().toString(),
-        reading.source().encoding().toString(),
+        encoding(reading),
         reading.files(),
         reading.rows(),
         reading.emptyTexts(),
@@ -128,14 +175,15 @@ public record DataReport(
         texts.textsWithoutLabel(),
         forJob,
         List.copyOf(problems),
-        reading.problemsLeftOut());
+        reading.problemsLeftOut(),
+        reading.layouts());
   }
 
   private static DataReport withoutTexts(DataReading reading) {
     return new DataReport(
         reading.source().path(),
         reading.source().format().toString(),
-        reading.source().encoding().toString(),
+        encoding(reading),
         reading.files(),
         reading.rows(),
         reading.emptyTexts(),
@@ -149,7 +197,19 @@ public record DataReport(
         0,
         null,
         reading.problems(),
-        reading.problemsLeftOut());
+        reading.problemsLeftOut(),
+        reading.layouts());
+  }
+
+  /** That of the first file which has one. */
+  private static String encoding(DataReading reading) {
+    TextEncoding stated = reading.source().encoding();
+    return reading.layouts().stream()
+        .map(FileLayout::encoding)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(stated == TextEncoding.AUTO ? TextEncoding.UTF_8 : stated)
+        .toString();
   }
 
   private static List<Label> labels(DataReading reading) {
@@ -273,6 +333,7 @@ public record DataReport(
 
   private void describe(StringBuilder out) {
     line(out, "Data in %s, read as %s in %s", path, format, encoding);
+    listLayouts(out, layouts);
     line(out, "");
     line(out, "  %,d files, %,d texts in %,d bytes", files, texts, bytes);
     line(out, "  %,d rows or files without text, %,d copies", emptyTexts, copies);
@@ -329,6 +390,21 @@ public record DataReport(
     if (problemsLeftOut > 0) {
       line(out, "  and %,d more", problemsLeftOut);
     }
+  }
+
+  /** One line for all files that were read alike. */
+  static void listLayouts(StringBuilder out, List<FileLayout> layouts) {
+    layouts.stream()
+        .collect(
+            Collectors.groupingBy(FileLayout::description, LinkedHashMap::new, Collectors.toList()))
+        .forEach(
+            (how, alike) ->
+                line(
+                    out,
+                    "  %s%s: %s",
+                    Path.of(alike.get(0).file()).getFileName(),
+                    alike.size() == 1 ? "" : " and " + (alike.size() - 1) + " more",
+                    how));
   }
 
   static void line(StringBuilder out, String format, Object... values) {

@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
+import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
@@ -26,6 +27,7 @@ import java.util.stream.IntStream;
  * @param job its name; null without a job, as are the next two
  * @param problems the worst first
  * @param proposals entries of {@code data.columns} that would mend them
+ * @param layouts how the files were read
  */
 public record TableReport(
     String path,
@@ -35,7 +37,22 @@ public record TableReport(
     Integer trainingRows,
     Integer heldOutRows,
     List<DataProblem> problems,
-    List<String> proposals) {
+    List<String> proposals,
+    List<FileLayout> layouts) {
+
+  /** Without layouts. */
+  public TableReport(
+      String path,
+      int rows,
+      List<Column> columns,
+      String job,
+      Integer trainingRows,
+      Integer heldOutRows,
+      List<DataProblem> problems,
+      List<String> proposals) {
+    this(path, rows, columns, job, trainingRows, heldOutRows, problems, proposals, List.of());
+  }
+
   private static final int SHOWN_VALUES = 12;
 
   /**
@@ -44,9 +61,25 @@ public record TableReport(
    * @param least of its numbers; null if it has none
    * @param words cells that are neither a gap nor a number
    * @param values with their counts; null if there are many
+   * @param numberFormat empty if there was nothing to decide
+   * @param missingValues the markers that occur
    */
   public record Column(
-      String name, long gaps, Float least, Float most, long words, Map<String, Long> values) {}
+      String name,
+      long gaps,
+      Float least,
+      Float most,
+      long words,
+      Map<String, Long> values,
+      String numberFormat,
+      List<String> missingValues) {
+
+    /** Without decisions. */
+    public Column(
+        String name, long gaps, Float least, Float most, long words, Map<String, Long> values) {
+      this(name, gaps, least, most, words, values, "", List.of());
+    }
+  }
 
   /**
    * Reads a site's table and looks at it.
@@ -67,11 +100,16 @@ public record TableReport(
               any ? (float) numbers.getMin() : null,
               any ? (float) numbers.getMax() : null,
               table.rows() - column.gaps() - numbers.getCount(),
-              column.complete() && values.size() <= SHOWN_VALUES ? values : null));
+              column.complete() && values.size() <= SHOWN_VALUES ? values : null,
+              table.decisions().numberFormat(columns.size()),
+              column.missingValues()));
     }
     List<DataProblem> problems = new ArrayList<>();
     TableExamples examples = null;
     List<String> proposals = List.of();
+    if (job == null || job.asksStatistics()) {
+      problems.addAll(table.decisions().withoutJob());
+    }
     if (job != null && job.asksStatistics()) {
       var unusedOrRefused = UpdateExplanation.of(site, job);
     } else if (job != null && (job.protectsRecords() || site.privacy() != null)) {
@@ -86,6 +124,7 @@ public record TableReport(
                     problems.add(
                         new DataProblem(
                             Severity.WARNING, problem.file(), problem.line(), problem.message())));
+        problems.addAll(table.decisions().forPrivateJob(model.features(), model.label()));
         proposals = reading.proposals();
       }
     } else if (job != null) {
@@ -113,7 +152,8 @@ public record TableReport(
         examples == null ? null : examples.training().count(),
         examples == null ? null : examples.heldOut().count(),
         problems,
-        examples == null ? proposals : examples.reading().proposals());
+        examples == null ? proposals : examples.reading().proposals(),
+        table.decisions().layouts());
   }
 
   /** The worst that was found, or null if nothing was. */
@@ -125,6 +165,7 @@ public record TableReport(
   public String text() {
     StringBuilder out = new StringBuilder();
     DataReport.line(out, "Table in %s: %,d rows", path, rows);
+    DataReport.listLayouts(out, layouts);
     DataReport.line(out.append('\n'), "  %-24s %9s  %s", "column", "gaps", "holds");
     for (Column column : columns) {
       StringJoiner holds = new StringJoiner(", ");
@@ -137,6 +178,12 @@ public record TableReport(
         if (column.words() > 0) {
           holds.add(column.words() + " texts");
         }
+      }
+      if (!column.numberFormat().isEmpty()) {
+        holds.add(column.numberFormat());
+      }
+      if (column.missingValues().stream().anyMatch(marker -> !marker.isEmpty())) {
+        holds.add("missing: \"" + String.join("\" \"", column.missingValues()) + "\"");
       }
       DataReport.line(out, "  %-24s %,9d  %s", column.name(), column.gaps(), holds);
     }
@@ -157,10 +204,6 @@ public record TableReport(
                   + " FACTOR,\n")
           .append("keep the other entries that you have, and ask again.\n\ndata:\n");
       DataReport.line(out, "  path: %s", Word.yaml(path));
-      if (problems.stream()
-          .anyMatch(problem -> problem.message().contains("decimal-comma: true"))) {
-        out.append("  decimal-comma: true\n");
-      }
       out.append("  columns:\n");
       proposals.forEach(entry -> DataReport.line(out, "    %s", entry));
     }

@@ -15,15 +15,21 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 
 /**
  * The files of a site's data: one, or those of a directory with everything below it.
  *
  * <p>Files come in the order of their paths relative to the directory (compared by Unicode code
  * units, {@code /} between names), the same on every machine. Names that start with a dot are left
- * out, linked directories are not followed.
+ * out, as is what Windows, macOS, Office and Spark put beside files; linked directories are not
+ * followed.
  */
 public final class DataFiles {
+  private static final Pattern LITTER =
+      Pattern.compile(
+          "(?s)(\\.|~\\$).*|(?i:(eh)?thumbs\\.db|desktop\\.ini)|__MACOSX|@eaDir|Icon\r|_SUCCESS|(_common)?_metadata");
+
   private DataFiles() {}
 
   /**
@@ -84,9 +90,9 @@ public final class DataFiles {
     return directory.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
   }
 
-  private static boolean hidden(Path path) {
+  static boolean hidden(Path path) {
     Path name = path.getFileName();
-    return name != null && name.toString().startsWith(".");
+    return name != null && LITTER.matcher(name.toString()).matches();
   }
 
   private static final class Visitor extends SimpleFileVisitor<Path> {

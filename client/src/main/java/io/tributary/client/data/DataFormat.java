@@ -1,9 +1,13 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.client.data.formats.BinaryTables;
 import io.tributary.common.model.KebabCase;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 
 /** In what shape a site keeps its texts; {@code data.format} of its file. */
@@ -14,7 +18,7 @@ public enum DataFormat {
   /** Each file is one text; the folder that it lies in is its label. */
   @JsonProperty("folders")
   FOLDERS,
-  /** Each row of a file with columns is one text (RFC 4180). */
+  /** Each row of a file with columns is one text: CSV (RFC 4180), a workbook or Parquet. */
   @JsonProperty("csv")
   CSV,
   /** Each line of a file is one JSON object with one text. */
@@ -40,12 +44,35 @@ public enum DataFormat {
 
   /** The format that a file's ending stands for, pictures aside. */
   static DataFormat ofFile(Path file) {
-    return switch (ending(file)) {
+    String ending = ending(Path.of(file.toString().replaceFirst("(?i)\\.gz$", "")));
+    return switch (ending) {
       case "csv", "tsv" -> CSV;
       case "sql" -> SQL;
       case "jsonl", "ndjson" -> JSON_LINES;
-      default -> TEXT;
+      default -> BinaryTables.endings().contains(ending) ? CSV : TEXT;
     };
+  }
+
+  /**
+   * Whether a file of another ending is Excel's "Text (Tab delimited)" or "Unicode Text". Plain
+   * text may have tabs too, so the site must name columns, or the file be UTF-16 unannounced.
+   */
+  static boolean isTabbedText(DataSource source) {
+    if (!Files.isRegularFile(source.location())) {
+      return false;
+    }
+    try (InputStream in = UnpackedBytes.of(source.location())) {
+      byte[] head = in.readNBytes(16 << 10);
+      TextEncoding encoding = EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8);
+      List<String> lines = new String(head, encoding.charset()).lines().toList();
+      return (source.text() != null
+              || source.label() != null
+              || source.columns() != null
+              || (encoding != TextEncoding.UTF_8 && source.encoding() == TextEncoding.AUTO))
+          && 2 * lines.stream().filter(line -> line.strip().contains("\t")).count() > lines.size();
+    } catch (IOException e) {
+      return false; // whoever reads it says why
+    }
   }
 
   /** What follows the last dot of a file's name, in lower case; empty without a dot. */

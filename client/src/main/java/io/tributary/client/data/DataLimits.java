@@ -35,10 +35,23 @@ public record DataLimits(
   /** Heap that a text takes beside its bytes, in each of the two forms that a site holds. */
   static final int BYTES_A_TEXT = 64;
 
+  /** More than there are human genes. */
+  static final int MAX_COLUMNS = 100_000;
+
   /** For a heap of this size. */
   public static DataLimits forHeap(long heapBytes) {
     return new DataLimits(
-        1L << 30, heapBytes, 100_000, 32, 4L << 30, 2_000_000, 4 << 20, 1_000, 10_000, 200, 100);
+        1L << 30,
+        heapBytes,
+        100_000,
+        32,
+        4L << 30,
+        2_000_000,
+        4 << 20,
+        MAX_COLUMNS,
+        10_000,
+        200,
+        100);
   }
 
   /** For the heap of this process. */

@@ -18,13 +18,23 @@ final class DataProblems {
 
   /** The site cannot start with this. */
   void unreadable(Path file, Long line, String message) {
+    if (!unreadable
+        && !kept.isEmpty()
+        && kept.size() == most) { // warnings must not hide the only error
+      kept.remove(most - 1);
+      leftOut++;
+    }
     unreadable = true;
     add(Severity.UNREADABLE, file, line, message);
   }
 
   /** The site's owner should know this. */
   void warn(Path file, String message) {
-    add(Severity.WARNING, file, null, message);
+    warn(file, null, message);
+  }
+
+  void warn(Path file, Long line, String message) {
+    add(Severity.WARNING, file, line, message);
   }
 
   private void add(Severity severity, Path file, Long line, String message) {

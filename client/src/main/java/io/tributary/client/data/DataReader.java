@@ -1,9 +1,12 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +17,7 @@ import java.util.TreeMap;
  * Reads what a site's file names as its data, whatever its shape.
  *
  * <pre>
- *   DataFiles ──► TextFiles (by Rows, if need be) ──► TextCollector ──► TextDataset
+ *   DataFiles ──► TextFiles (with a RowReader) ──► TextCollector ──► TextDataset
  *                         └──────── DataProblems ────────┘
  * </pre>
  *
@@ -22,8 +25,6 @@ import java.util.TreeMap;
  * is there, a bound is reached) ends the reading at once.
  */
 public final class DataReader {
-  private static final List<String> TABLE_ENDINGS = List.of("csv", "tsv", "jsonl", "ndjson");
-
   private DataReader() {}
 
   /**
@@ -49,7 +50,8 @@ public final class DataReader {
     DataProblems problems = new DataProblems(limits.maxProblems());
     TextCollector collector = new TextCollector(source, limits, problems);
     TextFiles texts = new TextFiles(collector, sites);
-    if (!source.format().hasColumns() && source.encoding() == TextEncoding.UTF_8) {
+    if (!source.format().hasColumns()
+        && source.encoding().charset().equals(StandardCharsets.UTF_8)) {
       expectPlain(files, collector);
     }
     for (Path file : files) {
@@ -66,8 +68,28 @@ public final class DataReader {
     }
     TextDataset dataset = collector.dataset();
     if (dataset == null && !problems.anyUnreadable()) {
-      problems.unreadable(null, null, nothingIn(source));
+      problems.unreadable(
+          null,
+          null,
+          collector.withoutLabel() == 0
+              ? nothingIn(source)
+              : "no text in %s has a label in %s: name the right column in data.label"
+                  .formatted(source.path(), source.label()));
+    } else if (collector.withoutLabel() > 0) {
+      problems.warn(
+          source.location(), "texts without a label are left out: " + collector.withoutLabel());
     }
+    collector
+        .ownLabels()
+        .forEach(
+            (label, count) -> {
+              if (Words.isMissing(source.labelFor(label))) {
+                problems.warn(
+                    source.location(),
+                    "texts with the label %s are left out, unless the job has that class: %d"
+                        .formatted(label, count));
+              }
+            });
     warnOfTables(stated, files, problems);
     warnOfUnusedLabels(source, collector.ownLabels(), problems);
     return new DataReading(
@@ -79,7 +101,8 @@ public final class DataReader {
         new TreeMap<>(collector.ownLabels()),
         problems.kept(),
         problems.leftOut(),
-        !problems.anyUnreadable());
+        !problems.anyUnreadable(),
+        texts.layouts());
   }
 
   /** All bounds are checked before one file is read. */
@@ -109,12 +132,12 @@ public final class DataReader {
   /** A directory's format is never guessed by its files, so its owner may have meant another. */
   private static void warnOfTables(DataSource stated, List<Path> files, DataProblems problems) {
     long tables =
-        files.stream().filter(file -> TABLE_ENDINGS.contains(DataFormat.ending(file))).count();
+        files.stream().filter(file -> TextColumns.hasRows(DataFormat.ofFile(file))).count();
     if (stated.format() == null && tables > 0 && Files.isDirectory(stated.location())) {
       problems.warn(
           null,
           tables
-              + " files end in .csv, .tsv, .jsonl or .ndjson but are read as plain text: state"
+              + " files end in .csv, .tsv, .jsonl or the like but are read as plain text: state"
               + " data.format if that is not meant");
     }
   }
@@ -122,8 +145,9 @@ public final class DataReader {
   private static void warnOfUnusedLabels(
       DataSource source, Map<String, Integer> ownLabels, DataProblems problems) {
     if (source.labels() != null) {
+      Vocabulary found = Vocabulary.ofValues(ownLabels.keySet());
       source.labels().keySet().stream()
-          .filter(own -> !ownLabels.containsKey(own))
+          .filter(own -> !found.contains(own))
           .forEach(
               own ->
                   problems.warn(

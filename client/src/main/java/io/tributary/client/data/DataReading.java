@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
  * @param problems the first of them
  * @param problemsLeftOut how many more there were
  * @param usable whether a site may start with this
+ * @param layouts how the files were read
  */
 public record DataReading(
     DataSource source,
@@ -31,7 +32,33 @@ public record DataReading(
     Map<String, Integer> ownLabels,
     List<DataProblem> problems,
     long problemsLeftOut,
-    boolean usable) {
+    boolean usable,
+    List<FileLayout> layouts) {
+
+  /** Without layouts. */
+  public DataReading(
+      DataSource source,
+      TextDataset dataset,
+      int files,
+      int rows,
+      int emptyTexts,
+      Map<String, Integer> ownLabels,
+      List<DataProblem> problems,
+      long problemsLeftOut,
+      boolean usable) {
+    this(
+        source,
+        dataset,
+        files,
+        rows,
+        emptyTexts,
+        ownLabels,
+        problems,
+        problemsLeftOut,
+        usable,
+        List.of());
+  }
+
   private static final Logger LOG = LoggerFactory.getLogger(DataReading.class);
 
   /** Problems that are said in a sentence. */

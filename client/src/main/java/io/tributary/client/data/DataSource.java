@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
@@ -14,6 +15,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
@@ -36,14 +38,19 @@ import java.util.regex.Pattern;
  *     without it, a file with columns is a table
  * @param label column or key, or null
  * @param labels a site's own labels to the job's classes; others keep their name; or null
- * @param delimiter one character between columns, or {@code tab}; null for a comma, a tab in .tsv
+ * @param delimiter one character between columns, or {@code tab}; null to detect it
  * @param header whether the first row names the columns; null for true
- * @param encoding of every file; default UTF-8
+ * @param encoding of every file; default: detected
  * @param columns of a table: how the job's columns are written here, by the job's names
- * @param decimalComma of a table: whether one and a half is written 1,5
+ * @param decimalComma of a table: whether one and a half is written 1,5; null to detect it
  * @param person column or key: in a private job all rows with one value of it are one record
  * @param database that the query in the file {@code path} asks
  * @param resize the width and height to which every picture is brought
+ * @param sheet of a workbook; null for the one that holds the table
+ * @param headerLine where the table begins, from 1; null to detect titles above it
+ * @param footerRows how many rows at the end of each file are no data; null to detect totals
+ * @param quotes whether quotes enclose cells; null for true, with a check for stray ones
+ * @param missingValues what marks a missing value in every column, beside the usual markers
  */
 public record DataSource(
     String path,
@@ -58,11 +65,18 @@ public record DataSource(
     Boolean decimalComma,
     String person,
     Database database,
-    ImageSize resize) {
+    ImageSize resize,
+    @JsonDeserialize(using = Word.class) String sheet,
+    Integer headerLine,
+    Integer footerRows,
+    Boolean quotes,
+    @JsonDeserialize(contentUsing = Word.class) List<String> missingValues) {
+  private static final int MAX_HEADER_LINE = 100_000;
+  private static final int MAX_FOOTER_ROWS = 100;
   private static final int MAX_TEXT_COLUMNS = 64;
   private static final int MAX_NAME_CHARS = 256;
   private static final int MAX_LABELS = 10_000;
-  private static final Pattern COLUMN_NUMBER = Pattern.compile("[1-9][0-9]{0,3}");
+  private static final Pattern COLUMN_NUMBER = Pattern.compile("[1-9][0-9]{0,5}");
 
   /**
    * How one of a job's columns is written at this site: its name alone, or these keys.
@@ -72,13 +86,17 @@ public record DataSource(
    * @param offset added after that
    * @param values this site's words to the job's; others stay as they are
    * @param gaps what means "not known" here, beside the usual words
+   * @param decimalComma in place of {@code data.decimal-comma}
+   * @param dates if stated, the cells are dates, and their numbers are days since 1970-01-01
    */
   public record Column(
       String name,
       Double factor,
       Double offset,
       @JsonDeserialize(contentUsing = Word.class) Map<String, String> values,
-      @JsonDeserialize(contentUsing = Word.class) List<String> gaps) {
+      @JsonDeserialize(contentUsing = Word.class) List<String> gaps,
+      Boolean decimalComma,
+      DateOrder dates) {
     /** Fills defaults and checks the numbers. */
     @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
     public Column {
@@ -88,6 +106,12 @@ public record DataSource(
       Checks.range("data.columns: offset", offset, -Feature.MAX_NUMBER, Feature.MAX_NUMBER);
       values = values == null ? Map.of() : checked(values);
       gaps = gaps == null ? List.of() : gaps.stream().map(String::valueOf).toList();
+    }
+
+    /** A column whose numbers are written as those of the others. */
+    public Column(
+        String name, Double factor, Double offset, Map<String, String> values, List<String> gaps) {
+      this(name, factor, offset, values, gaps, null, null);
     }
 
     /** A column that only has another name. */
@@ -123,7 +147,15 @@ public record DataSource(
               + delimiter
               + " but must be one character that is no quote and no line break, or tab");
     }
-    encoding = encoding == null ? TextEncoding.UTF_8 : encoding;
+    encoding = encoding == null ? TextEncoding.AUTO : encoding;
+    if (headerLine != null) {
+      Checks.range("data.header-line", headerLine, 1, MAX_HEADER_LINE);
+    }
+    if (footerRows != null) {
+      Checks.range("data.footer-rows", footerRows, 0, MAX_FOOTER_ROWS);
+    }
+    missingValues =
+        missingValues == null ? null : missingValues.stream().map(String::valueOf).toList();
     if (Boolean.FALSE.equals(header)) {
       requireNumbers(text, label);
     }
@@ -145,7 +177,14 @@ public record DataSource(
     }
     if (format != null) {
       requireFit(format, text, label, labels, delimiter, header);
+      if (format != DataFormat.CSV) {
+        refuseUnused("sheet", sheet, format, "csv");
+        refuseUnused("header-line", headerLine, format, "csv");
+        refuseUnused("footer-rows", footerRows, format, "csv");
+        refuseUnused("quotes", quotes, format, "csv");
+      }
       if (!format.hasColumns()) {
+        refuseUnused("missing-values", missingValues, format, "csv and json-lines");
         refuseUnused("person", person, format, "csv and json-lines");
       }
     }
@@ -159,6 +198,42 @@ public record DataSource(
           (name, column) -> Checks.required("data.columns." + name, column, "this site's file"));
       columns = Collections.unmodifiableMap(new TreeMap<>(columns));
     }
+  }
+
+  /** Files whose sheet, titles and totals are detected. */
+  public DataSource(
+      String path,
+      DataFormat format,
+      List<String> text,
+      String label,
+      Map<String, String> labels,
+      String delimiter,
+      Boolean header,
+      TextEncoding encoding,
+      Map<String, Column> columns,
+      Boolean decimalComma,
+      String person,
+      Database database,
+      ImageSize resize) {
+    this(
+        path,
+        format,
+        text,
+        label,
+        labels,
+        delimiter,
+        header,
+        encoding,
+        columns,
+        decimalComma,
+        person,
+        database,
+        resize,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** Texts, or a table that is written as the job says. */
@@ -183,17 +258,46 @@ public record DataSource(
 
   /** How a column of a job is written here; it has a name. */
   public Column column(String jobName, boolean isLabel) {
-    Column stated =
-        columns != null && columns.containsKey(jobName) ? columns.get(jobName) : Column.named(null);
-    String otherwise = isLabel && label != null ? label : jobName;
-    Map<String, String> values = new TreeMap<>(isLabel && labels != null ? labels : Map.of());
-    values.putAll(stated.values());
-    return new Column(
-        stated.name() == null ? otherwise : stated.name(),
-        stated.factor(),
-        stated.offset(),
-        values,
-        stated.gaps());
+    return new ColumnEntries(this, List.of()).of(jobName, isLabel);
+  }
+
+  /**
+   * The keys that say how a file of this format is written, for a source with other paths or
+   * columns.
+   */
+  Map<String, Object> layoutKeys(DataFormat of) {
+    Map<String, Object> keys = Kinds.parameters(this);
+    keys.keySet()
+        .retainAll(
+            switch (of) {
+              case CSV ->
+                  Set.of(
+                      "encoding",
+                      "missing-values",
+                      "delimiter",
+                      "header",
+                      "sheet",
+                      "header-line",
+                      "footer-rows",
+                      "quotes");
+              case JSON_LINES -> Set.of("encoding", "missing-values");
+              default -> Set.of("encoding");
+            });
+    keys.put("format", of);
+    return keys;
+  }
+
+  /** The format of one of its files by its ending, or by its tabs if it is the only one. */
+  DataFormat formatOf(Path file) {
+    DataFormat found = DataFormat.ofFile(file);
+    return found == DataFormat.TEXT && file.equals(location()) && DataFormat.isTabbedText(this)
+        ? DataFormat.CSV
+        : found;
+  }
+
+  /** The markers that {@link #missingValues} adds. */
+  Vocabulary statedMissing() {
+    return Vocabulary.ofValues(missingValues == null ? List.of() : missingValues);
   }
 
   /** What is at a path, read as its kind is read by default. */
@@ -204,8 +308,7 @@ public record DataSource(
 
   /** Files of plain text at a path, whatever their endings; folders are labels. */
   static DataSource ofTexts(Path path) {
-    return new DataSource(
-        path.toString(), DataFormat.FOLDERS, null, null, null, null, null, TextEncoding.UTF_8);
+    return new DataSource(path.toString(), DataFormat.FOLDERS, null, null, null, null, null, null);
   }
 
   /** The same, its path relative to a directory. */
@@ -222,8 +325,12 @@ public record DataSource(
    * @throws UserErrorException if the keys do not fit it
    */
   DataSource completed() {
+    if (format != null) {
+      return this;
+    }
+    DataFormat found = DataFormat.at(location());
     try {
-      return format == null ? Kinds.with(this, "format", DataFormat.at(location())) : this;
+      return Kinds.with(this, "format", found == DataFormat.TEXT ? formatOf(location()) : found);
     } catch (IllegalArgumentException e) {
       throw new UserErrorException(UserErrorException.Kind.USAGE, e.getMessage(), e);
     }
@@ -236,10 +343,17 @@ public record DataSource(
 
   /** The job's word for a label of this site. */
   public String labelFor(String own) {
-    return labels == null ? own : labels.getOrDefault(own, own);
+    if (labels == null) {
+      return own;
+    }
+    if (labels.containsKey(own) || labels.containsValue(own)) {
+      return labels.getOrDefault(own, own);
+    }
+    int at = Vocabulary.ofValues(labels.keySet()).indexOf(own);
+    return at < 0 ? own : List.copyOf(labels.values()).get(at);
   }
 
-  /** What parts the columns of a file. */
+  /** The stated delimiter, or else the likeliest for a file's ending. */
   char delimiterOf(Path file) {
     if (delimiter == null) {
       return DataFormat.ending(file).equals("tsv") ? '\t' : ',';

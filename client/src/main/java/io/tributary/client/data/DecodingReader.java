@@ -131,9 +131,13 @@ final class DecodingReader extends Reader {
     }
     bytes.flip();
     if (bytesRead > maxBytes) {
-      throw new BadTextException(
-          "has more than the " + maxBytes + " bytes that are read of one file: split it");
+      throw tooLarge(maxBytes);
     }
+  }
+
+  static BadTextException tooLarge(long maxBytes) {
+    return new BadTextException(
+        "has more than the " + maxBytes + " bytes that are read of one file: split it");
   }
 
   @Override

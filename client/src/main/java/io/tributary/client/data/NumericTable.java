@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.Feature;
@@ -8,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +25,10 @@ public final class NumericTable {
   private final float[][] features;
   private final List<String> labels;
 
-  private NumericTable(float[][] features, List<String> labels) {
+  private final double[] targets; // the labels as numbers, or NaN
+
+  private NumericTable(float[][] features, List<String> labels, double[] targets) {
+    this.targets = targets;
     this.features = features;
     this.labels = labels;
   }
@@ -39,6 +43,23 @@ public final class NumericTable {
         Table.read(
             Kinds.with(DataSource.of(source.path()), "format", DataFormat.CSV),
             DataLimits.standard());
+    // These rows serve private jobs too, in which no row may change how another is read.
+    Vocabulary read =
+        Vocabulary.ofNames(Objects.requireNonNullElse(source.features(), table.names()));
+    int label = source.label() == null ? table.names().size() - 1 : table.indexOf(source.label());
+    for (int c = 0; c < table.names().size(); c++) {
+      if ((c == label || read.contains(table.names().get(c)))
+          && table.decisions().dependsOnOtherRows(c)) {
+        throw Rows.failed(
+            "%s has numbers like 1,234 or 1.234 in %s: for a trainer, save them with a decimal point and no thousands separators"
+                .formatted(source.path(), table.names().get(c)),
+            null);
+      }
+    }
+    if (table.decisions().layouts().stream().anyMatch(layout -> layout.footerRows() > 0)) {
+      throw Rows.failed(
+          source.path() + " ends with a row of totals: for a trainer, remove it", null);
+    }
     Map<String, Double> ranges = new TreeMap<>();
     table
         .columns()
@@ -78,16 +99,21 @@ public final class NumericTable {
       throw Rows.failed(
           source.path() + " has more rows than fit: raise -Xmx, or name a file with fewer", null);
     }
-    List<List<String>> words = table.columns().stream().map(Table.Column::words).toList();
+    IntStream.concat(IntStream.of(columns), IntStream.of(label))
+        .mapToObj(c -> table.decisions().doubt(c, table.names().get(c)))
+        .flatMap(Optional::stream)
+        .forEach(
+            doubt -> {
+              if (doubt.severity() != DataProblem.Severity.WARNING) {
+                throw Rows.failed(doubt.toString(), null);
+              }
+              LOG.warn("{}", doubt);
+            });
     float[][] features = new float[rows.length][columns.length];
     for (int r = 0; r < rows.length; r++) {
       int[] cells = table.cells(rows[r]);
       for (int i = 0; i < columns.length; i++) {
-        int word = Table.wordOf(cells[columns[i]]);
-        features[r][i] =
-            word < 0
-                ? Float.intBitsToFloat(cells[columns[i]])
-                : table.number(words.get(columns[i]).get(word));
+        features[r][i] = table.cellsOf(columns[i]).number(cells[columns[i]]);
         if (!Float.isFinite(features[r][i])) {
           throw Rows.failed(
               "%s, line %s, has \"%s\" where a number is needed: no network can learn from it"
@@ -99,7 +125,10 @@ public final class NumericTable {
         }
       }
     }
-    return new NumericTable(features, IntStream.of(rows).mapToObj(table.texts(label)).toList());
+    return new NumericTable(
+        features,
+        IntStream.of(rows).mapToObj(table.texts(label)).toList(),
+        IntStream.of(rows).mapToDouble(row -> table.number(row, label)).toArray());
   }
 
   /** How many rows there are. */
@@ -129,29 +158,22 @@ public final class NumericTable {
   /** The rows for a private job: the answer of a label that does not fit is NaN. */
   public NumericExamples everyRow(List<String> classes) {
     float[][] answers = new float[count()][classes == null ? 1 : Math.max(1, classes.size())];
+    Vocabulary places = Vocabulary.ofValues(classes == null ? List.of() : classes);
     for (int i = 0; i < answers.length; i++) {
-      int place = classes == null ? -1 : classes.indexOf(labels.get(i));
+      int place = places.indexOf(labels.get(i));
       if (place >= 0) {
         answers[i][place] = 1;
       } else {
-        Arrays.fill(answers[i], classes == null ? number(labels.get(i)) : Float.NaN);
+        Arrays.fill(answers[i], classes == null ? (float) targets[i] : Float.NaN);
       }
     }
     return new NumericExamples(features, answers);
   }
 
-  private static float number(String label) {
-    try {
-      return Float.parseFloat(label);
-    } catch (NumberFormatException e) {
-      return Float.NaN;
-    }
-  }
-
   private float[][] numbers() {
     float[][] answers = new float[labels.size()][1];
     for (int i = 0; i < answers.length; i++) {
-      answers[i][0] = number(labels.get(i));
+      answers[i][0] = (float) targets[i];
       if (!Float.isFinite(answers[i][0])) {
         LOG.warn("row {} has the label {}, which is no number", i + 1, labels.get(i));
         throw new IllegalArgumentException(
@@ -163,12 +185,9 @@ public final class NumericTable {
   }
 
   private float[][] oneHot(List<String> classes) {
-    Map<String, Integer> places =
-        IntStream.range(0, classes.size())
-            .boxed()
-            .collect(Collectors.toMap(classes::get, place -> place));
+    Vocabulary places = Vocabulary.ofValues(classes);
     List<String> strange =
-        labels.stream().filter(label -> !places.containsKey(label)).distinct().toList();
+        labels.stream().filter(label -> places.indexOf(label) < 0).distinct().toList();
     if (!strange.isEmpty()) {
       LOG.warn("labels that are no class of the job: {}", strange);
       throw new IllegalArgumentException(
@@ -179,7 +198,7 @@ public final class NumericTable {
     }
     float[][] answers = new float[labels.size()][classes.size()];
     for (int i = 0; i < answers.length; i++) {
-      answers[i][places.get(labels.get(i))] = 1;
+      answers[i][places.indexOf(labels.get(i))] = 1;
     }
     return answers;
   }

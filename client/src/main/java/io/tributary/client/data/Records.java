@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Sha256;
 import java.nio.ByteBuffer;
@@ -72,9 +73,9 @@ public final class Records {
 
   /** The name of a person, whatever its case and its spaces: two names would be two records. */
   static long person(String text) {
-    return text == null || Table.isGap(text.strip())
+    return text == null || Words.isMissing(text.strip())
         ? NOBODY
-        : name(Table.key(text.replaceAll("(?U)\\s", "")).toLowerCase(Locale.ROOT));
+        : name(Words.key(text.replaceAll("(?U)\\s", "")).toLowerCase(Locale.ROOT));
   }
 
   /** Whether a record is a person. */

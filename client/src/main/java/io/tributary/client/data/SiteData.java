@@ -196,7 +196,7 @@ public final class SiteData {
 
   /** The records of a table; kept for the job's next tasks. */
   public synchronized TableRecords tableRecords(TableConfig model) {
-    Table read = table.byRecord(model.features(), model.label());
+    Table read = table.byRecord(model.features(), model.label(), rows != null);
     if (tableRecords == null || tableRecords.table() != read || holdsPictures()) {
       int[] all = rows == null ? IntStream.range(0, read.rows()).toArray() : rows;
       TableReading reading = new TableReading(read, IntStream.of(all), model);

@@ -1,5 +1,7 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -14,18 +16,20 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.LocalDate;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.DoubleFunction;
@@ -89,22 +93,16 @@ public final class SiteStatistics {
         alive.run();
         // A job can reach a column by the site's name for it too: it is the same column.
         DataSource.Column here = source.column(asked.name(), false);
-        Path file =
-            directory.resolve(Sha256.hex(here.name().getBytes(StandardCharsets.UTF_8)) + ".json");
-        Kept kept =
-            Files.notExists(file)
-                ? fresh.get(file)
-                : ConfigReader.readJson(
-                    BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES),
-                    Kept.class,
-                    file.toString());
+        Path file = fileOf(here.name());
+        Kept kept = Files.notExists(file) ? fresh.get(file) : read(file);
         if (kept == null) {
-          table = table == null ? Table.ofPersons(source, DataLimits.standard()) : table;
+          table = table == null ? readTable(job) : table;
+          here = table.entries().of(asked.name(), false);
+          kept = underOtherSpelling(table, table.indexOf(here.name()), fresh.values()).orElse(null);
+        }
+        if (kept == null) {
           kept = Kept.of(summary(table, asked, here));
           fresh.put(file, kept);
-        }
-        if (kept.answer() == null || !kept.equals(Kept.of(kept.answer()))) {
-          throw new IOException(file + " is damaged");
         }
         columns.add(named(kept.answer(), asked));
       }
@@ -122,6 +120,55 @@ public final class SiteStatistics {
     return new Statistics(columns);
   }
 
+  private Path fileOf(String column) {
+    return directory.resolve(Sha256.hex(column.getBytes(StandardCharsets.UTF_8)) + ".json");
+  }
+
+  private static Kept read(Path file) throws IOException {
+    Kept kept =
+        ConfigReader.readJson(
+            BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES), Kept.class, file.toString());
+    if (kept.answer() == null || !kept.equals(Kept.of(kept.answer()))) {
+      throw new IOException(file + " is damaged");
+    }
+    return kept;
+  }
+
+  private Table readTable(JobSpec job) {
+    Table table = Table.ofPersons(source, DataLimits.standard());
+    table
+        .mistyped(job.data().columns().stream().map(Statistics.Column::name).toList())
+        .forEach(
+            (name, key) -> {
+              throw Rows.failed(ColumnEntries.mistyping(name, key), null);
+            });
+    return table;
+  }
+
+  /** The answer that a column has had: asking for AGE after age must not give a second one. */
+  private Optional<Kept> underOtherSpelling(Table table, int column, Collection<Kept> fresh)
+      throws IOException {
+    if (column < 0) {
+      return Optional.empty();
+    }
+    Path byHeader = fileOf(table.names().get(column));
+    if (!Files.notExists(byHeader)) {
+      return Optional.of(read(byHeader));
+    }
+    List<Kept> all = new ArrayList<>(fresh);
+    if (!Files.notExists(directory)) {
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.json")) {
+        for (Path file : files) {
+          all.add(read(file));
+        }
+      }
+    }
+    return all.stream()
+        .filter(
+            kept -> table.indexOf(table.entries().of(kept.answer().name(), false).name()) == column)
+        .findFirst();
+  }
+
   /** Of a category, only the cells that the job names. */
   private static Statistics.Summary named(Statistics.Summary kept, Statistics.Column asked) {
     if (!kept.name().equals(asked.name()) || (kept.width() == null) == (asked.values() == null)) {
@@ -130,23 +177,27 @@ public final class SiteStatistics {
               .formatted(asked.name(), kept.width() == null ? "category" : "number", kept.name()));
     }
     if (asked.values() != null
-        && asked.values().stream().map(Table::key).distinct().count() < asked.values().size()) {
+        && asked.values().stream().map(Words::key).distinct().count() < asked.values().size()) {
       throw UserErrorException.refused(
           "two values of " + asked.name() + " are the same, as 1 and 1.0 are: name each once");
     }
-    return asked.values() == null
-        ? kept
-        : Kinds.with(
-            kept,
-            "cells",
-            asked.values().stream()
-                .filter(value -> kept.cells().containsKey(Table.key(value)))
-                .collect(
-                    Collectors.toMap(value -> value, value -> kept.cells().get(Table.key(value)))));
+    if (asked.values() == null) {
+      return kept;
+    }
+    Vocabulary values = Vocabulary.ofValues(asked.values());
+    Map<String, Long> cells = new TreeMap<>();
+    kept.cells()
+        .forEach(
+            (cell, count) -> {
+              if (values.indexOf(cell) >= 0) {
+                cells.merge(asked.values().get(values.indexOf(cell)), count, Long::sum);
+              }
+            });
+    return Kinds.with(kept, "cells", cells);
   }
 
   private Statistics.Summary summary(Table table, Statistics.Column asked, DataSource.Column here) {
-    if (Collections.frequency(table.names(), here.name()) != 1) {
+    if (table.indexOf(here.name()) < 0) {
       throw UserErrorException.refused(
           "this site's table has no column for "
               + asked.name()
@@ -159,7 +210,9 @@ public final class SiteStatistics {
     List<String> words = new ArrayList<>();
     double[] values =
         thinned(
-            asked.values() == null ? numbers(table, asked.name()) : categories(table, here, words),
+            asked.values() == null
+                ? numbers(table, asked.name())
+                : categories(table, here, asked.values(), words),
             table.rows());
 
     BigDecimal width = asked.values() == null ? width(values) : null;
@@ -217,6 +270,10 @@ public final class SiteStatistics {
           "not all cells of %s are numbers at this site: of a category, the job names the values"
               .formatted(name));
     }
+    table
+        .decisions()
+        .doubt(table.indexOf(table.entries().of(name, false).name()), name)
+        .ifPresent(doubt -> LOG.warn("{}", OneLine.of(doubt.toString(), Integer.MAX_VALUE)));
     float[] cell = new float[1];
     return IntStream.of(reading.usable())
         .mapToDouble(
@@ -227,23 +284,28 @@ public final class SiteStatistics {
   }
 
   /** The places of the values among the words. */
-  private static DoubleStream categories(Table table, DataSource.Column here, List<String> words) {
-    int column = table.names().indexOf(here.name());
+  private static DoubleStream categories(
+      Table table, DataSource.Column here, List<String> asked, List<String> words) {
+    int column = table.indexOf(here.name());
     if (!table.columns().get(column).complete()) {
       throw UserErrorException.refused(
           "a column that the job takes for a category has thousands of values at this site, or long texts");
     }
-    Map<String, String> renamed = new HashMap<>();
-    here.values().forEach((own, name) -> renamed.put(Table.key(own), name));
+    SiteWords site = new SiteWords(here, Vocabulary.ofValues(List.of()));
+    boolean caseCounts = asked.stream().map(Words::valueKey).distinct().count() < asked.size();
     List<String> meant =
-        table.columns().get(column).words().stream()
-            .map(word -> renamed.getOrDefault(Table.key(word), word))
-            .map(word -> Table.isGap(word) || here.gaps().contains(word) ? null : Table.key(word))
+        table.cellsOf(column).words().stream()
+            .map(site::renamed)
+            .map(
+                word ->
+                    site.isMissing(word)
+                        ? null
+                        : caseCounts ? Words.key(word) : Words.valueKey(word))
             .toList();
     meant.stream().filter(Objects::nonNull).distinct().sorted().forEach(words::add);
     int[] places = meant.stream().mapToInt(words::indexOf).toArray();
     return IntStream.range(0, table.rows())
-        .map(row -> places[Table.wordOf(table.cells(row)[column])])
+        .map(row -> places[ColumnCells.wordOf(table.cells(row)[column])])
         .filter(place -> place >= 0)
         .asDoubleStream();
   }

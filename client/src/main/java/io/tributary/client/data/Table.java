@@ -1,69 +1,69 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.NumberStyle;
+import io.tributary.client.data.cells.NumberSurvey;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.Label;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.text.Normalizer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The cells of a site's table, read once and without a job: every job, check and report then takes
  * a fraction of the time that parsing takes. Immutable once it is read, and safe on any thread.
  *
- * <p>A cell is four bytes: the index of one of its column's first spellings, or else a number. Rows
- * beyond a share of the heap lie in a temporary file that has no name, so that it ends with the
- * process.
+ * <p>The first reading takes each number by itself and surveys the columns. Only if a whole column
+ * then shows that a cell such as 1.234 means something else are the files read a second time.
  */
 public final class Table {
-  /** Spellings that are kept of a column, and of all together. */
-  private static final int MAX_WORDS = 2 * Feature.MAX_VALUES;
+  private static final Logger LOG = LoggerFactory.getLogger(Table.class);
 
-  private static final int MAX_ALL_WORDS = 500_000;
+  /** Heap that a column needs beside its cells. */
+  private static final int BYTES_A_COLUMN = 1_024;
 
-  /** The cell of spelling 0. From here on the bits of a float are no number. */
-  private static final int FIRST_WORD = 0x7FC00000;
-
-  private static final int BLOCK_ROWS = 1_024;
-  private static final Set<String> GAPS = Set.of("", "?", "na", "n/a", "#n/a", "nan", "null");
+  /** Where the style of a column's numbers comes from, unless the site states it. */
+  private enum Pass {
+    SURVEY,
+    AS_SURVEYED,
+    BY_CELL
+  }
 
   /** One column, with what people want to know of it. */
   public static final class Column {
     private final String name;
-    private final Map<String, Spelling> spellings = new LinkedHashMap<>();
-    private final DoubleSummaryStatistics numbers = new DoubleSummaryStatistics();
-    private long gaps;
-    private boolean complete = true;
-    private Set<String> known; // of a private job: the keys of the only spellings that are kept
+    private final ColumnCells cells;
 
-    private Column(String name) {
+    private Column(String name, ColumnCells cells) {
       this.name = name;
+      this.cells = cells;
     }
 
     /** As in the header. */
@@ -73,62 +73,59 @@ public final class Table {
 
     /** Of the cells that are numbers. */
     public DoubleSummaryStatistics numbers() {
-      return numbers;
+      return cells.numbers();
     }
 
     /** Cells that are empty, or say so. */
     public long gaps() {
-      return gaps;
+      return cells.missing();
     }
 
     /** Whether {@link #values} has all: there are not very many, and none is very long. */
     public boolean complete() {
-      return complete;
+      return cells.complete();
     }
 
-    /** How often each value occurs, gaps apart; of one number's spellings, under the first. */
+    /** How often each value occurs, gaps apart, under its most frequent spelling. */
     public SortedMap<String, Long> values() {
-      Map<String, String> first = new HashMap<>();
-      SortedMap<String, Long> values = new TreeMap<>();
-      spellings.forEach(
-          (word, spelling) -> {
-            if (!spelling.gap) {
-              values.merge(
-                  first.computeIfAbsent(key(word), any -> word), spelling.count, Long::sum);
-            }
-          });
-      return values;
+      return Vocabulary.merged(spellings());
     }
 
-    /** The spellings, by {@link #wordOf}. */
-    List<String> words() {
-      return List.copyOf(spellings.keySet());
+    /** How often each spelling of a value occurs. */
+    public Map<String, Long> spellings() {
+      return cells.counts(false);
     }
-  }
 
-  private static final class Spelling {
-    private int cell;
-    private float number;
-    private boolean gap;
-    private long count;
+    /** The markers of a missing value that occur. */
+    public List<String> missingValues() {
+      return List.copyOf(cells.counts(true).keySet());
+    }
   }
 
   private final DataSource source;
   private final DataLimits limits;
   private final List<Column> columns = new ArrayList<>();
   private final NavigableMap<Integer, Path> files = new TreeMap<>(); // by their first rows
-  private final List<int[]> blocks = new ArrayList<>(); // null for one that lies on disk
-  private RandomAccessFile spilled; // closed when the table is collected
+  private final TableFiles reader;
+  private final Pass pass;
+  private final NumberStyles styles;
+  private List<String> header = List.of();
+  private ColumnEntries entries;
+  private ColumnEntries rules; // the same, but blind to names that depend on the records
+  private CellStore store; // the columns, and the line
   private final List<Picture> pictures =
       new ArrayList<>(); // by row; then the only column is the label
-  private int heldBlocks;
-  private int width; // the columns, and the line
   private int rows;
   private long[] recordNames; // of a private job's rows
   private List<Object> lastColumns; // guarded by this
   private Table lastByRecord;
 
-  private Table(DataSource source, DataLimits limits) {
+  private Table(DataSource source, DataLimits limits, Pass pass, NumberStyles surveyed) {
+    this.reader = new TableFiles(source, limits);
+    this.pass = pass;
+    this.entries = new ColumnEntries(source, List.of());
+    this.rules = entries;
+    this.styles = surveyed == null ? new NumberStyles(reader) : surveyed;
     this.source = source;
     this.limits = limits;
   }
@@ -139,14 +136,28 @@ public final class Table {
    * @throws UserErrorException naming file, line and remedy
    */
   public static Table read(DataSource source, DataLimits limits) {
-    Table table = new Table(source, limits);
     if (source.completed().format() == DataFormat.IMAGES) {
+      Table table = new Table(source, limits, Pass.BY_CELL, null);
       table.readPictures();
       return table;
     }
-    Rows.ofTable(source, limits, table::begin);
+    Table table = surveyed(source, limits, empty -> empty::begin);
     if (table.rows == 0) {
       throw Rows.failed(source.path() + " has no rows below its header: give some", null);
+    }
+    return table;
+  }
+
+  private static Table surveyed(
+      DataSource source, DataLimits limits, Function<Table, Rows.Header> filling) {
+    // A database writes its numbers with a point, and is not asked twice.
+    Table table =
+        new Table(source, limits, source.database() == null ? Pass.SURVEY : Pass.BY_CELL, null);
+    table.reader.read(filling.apply(table));
+    table.styles.end();
+    if (table.styles.changesCells()) {
+      table = new Table(source, limits, Pass.AS_SURVEYED, table.styles);
+      table.reader.read(filling.apply(table));
     }
     return table;
   }
@@ -154,9 +165,12 @@ public final class Table {
   /**
    * Reads the files again for a private job. Which spellings are kept then follows from the job and
    * the site's file: as the first ones of a column, they would let one row change how others are
-   * read.
+   * read. For the same reason neither number formats nor totals are detected.
+   *
+   * @param dealt whether a simulation has dealt out the rows of this table, which must keep their
+   *     places
    */
-  synchronized Table byRecord(List<Feature> features, Label label) {
+  synchronized Table byRecord(List<Feature> features, Label label, boolean dealt) {
     if (holdsPictures()) { // all of their labels are kept
       if (recordNames == null) {
         IntFunction<String> labels = texts(0);
@@ -168,37 +182,55 @@ public final class Table {
       }
       return this;
     }
-    if (List.of(features, label).equals(lastColumns)) {
+    if (List.of(features, label, dealt).equals(lastColumns)) {
       return lastByRecord;
     }
     lastColumns = null;
     lastByRecord = null;
+    decisions()
+        .forPrivateJob(features, label)
+        .forEach(warning -> LOG.warn("{}", OneLine.of(warning.toString(), Integer.MAX_VALUE)));
+    boolean keyed = source.completed().format() == DataFormat.JSON_LINES;
+    ColumnEntries unnamed = new ColumnEntries(source, List.of());
     Map<String, Set<String>> known = new TreeMap<>();
     for (int f = 0; f <= features.size(); f++) {
       Feature feature = f < features.size() ? features.get(f) : label.column();
-      DataSource.Column here = source.column(feature.name(), f == features.size());
+      DataSource.Column here = (keyed ? unnamed : entries).of(feature.name(), f == features.size());
+
       Stream.of(feature.values(), here.values().keySet(), here.gaps())
           .filter(Objects::nonNull)
           .flatMap(Collection::stream)
-          .map(Table::key)
+          .map(Words::valueKey)
           .forEach(known.computeIfAbsent(here.name(), name -> new HashSet<>())::add);
     }
-    Table table = new Table(source, limits);
+    boolean keepsTotals =
+        !dealt && source.footerRows() == null && source.completed().format() == DataFormat.CSV;
+    Table table =
+        new Table(
+            keepsTotals ? Kinds.with(source, "footer-rows", 0) : source,
+            limits,
+            Pass.BY_CELL,
+            null);
     LongStream.Builder hashes = LongStream.builder();
-    Rows.ofTable(
-        source,
-        limits,
+    table.reader.read(
         found -> {
-          List<String> names = new ArrayList<>(found);
-          if (source.completed().format()
-              == DataFormat.JSON_LINES) { // whether any line has a key is content
-            known.keySet().stream().filter(name -> !found.contains(name)).forEach(names::add);
+          List<String> all = new ArrayList<>(found);
+          if (keyed) { // whether any line has a key is content
+            known.keySet().stream().filter(name -> !found.contains(name)).forEach(all::add);
           }
-          Rows.Sink<String[]> sink = table.begin(names);
-          table.columns.forEach(column -> column.known = known.getOrDefault(column.name, Set.of()));
+          Rows.Sink<String[]> sink = table.begin(all);
+          table.rules = keyed ? unnamed : table.entries;
+          Map<Integer, Set<String>> kept = new HashMap<>();
+          known.forEach(
+              (name, keys) ->
+                  kept.computeIfAbsent(table.entries.indexOf(name), at -> new HashSet<>())
+                      .addAll(keys));
+          for (int c = 0; c < all.size(); c++) {
+            table.cellsOf(c).keepOnly(kept.getOrDefault(c, Set.of()));
+          }
           int[] naming =
               source.person() != null
-                  ? new int[] {found.indexOf(source.person())}
+                  ? new int[] {Rows.column(found, source.person(), "data.person")}
                   : IntStream.range(0, found.size())
                       .boxed()
                       .sorted(Comparator.comparing(found::get))
@@ -215,13 +247,11 @@ public final class Table {
                 source.person() == null
                     ? Records.name(record.toString())
                     : Records.person(cells[naming[0]]));
-            String[] all = Arrays.copyOf(cells, names.size());
-            Arrays.fill(all, cells.length, all.length, "");
-            sink.row(file, line, all);
+            sink.row(file, line, RowReader.fitted(cells, all.size()));
           };
         });
     table.recordNames = hashes.build().toArray();
-    lastColumns = List.of(features, label);
+    lastColumns = List.of(features, label, dealt);
     lastByRecord = table;
     return table;
   }
@@ -231,27 +261,24 @@ public final class Table {
     if (source.person() == null) {
       return read(source, limits);
     }
-    Table table = new Table(source, limits);
-    Set<Long> seen = new HashSet<>(Set.of(Records.person("")));
-    Rows.ofTable(
+    return surveyed(
         source,
         limits,
-        names -> {
-          Rows.Sink<String[]> sink = table.begin(names);
-          int person = names.indexOf(source.person());
-          return (file, line, cells) -> {
-            if (seen.add(Records.person(cells[person]))) {
-              sink.row(file, line, cells);
-            }
-          };
-        });
-    return table;
+        table ->
+            names -> {
+              Set<Long> seen = new HashSet<>(Set.of(Records.person("")));
+              Rows.Sink<String[]> sink = table.begin(names);
+              int person = table.entries.indexOf(source.person());
+              return (file, line, cells) -> {
+                if (seen.add(Records.person(cells[person]))) {
+                  sink.row(file, line, cells);
+                }
+              };
+            });
   }
 
   private void readPictures() {
-    columns.add(new Column("label"));
-    width = 2;
-    heldBlocks = Integer.MAX_VALUE;
+    makeColumns(List.of("label"), Long.MAX_VALUE);
     long[] bytes = {0};
     Pictures.read(
         source,
@@ -267,7 +294,7 @@ public final class Table {
           pictures.add(picture);
           add(file, place, new String[] {label});
         });
-    if (columns.get(0).gaps == rows || !columns.get(0).complete) {
+    if (columns.get(0).gaps() == rows || !columns.get(0).complete()) {
       throw Rows.failed(
           source.path()
               + " has no pictures with a label, or thousands of labels: put them into a folder for each label, or the labels of an IDX file beside it",
@@ -294,10 +321,35 @@ public final class Table {
     if (source.person() != null) {
       int unusedThere = Rows.column(names, source.person(), "data.person");
     }
-    names.forEach(name -> columns.add(new Column(name)));
-    width = names.size() + 1;
-    heldBlocks = (int) (limits.room() / BLOCK_ROWS / width / Integer.BYTES);
+    if ((long) names.size() * BYTES_A_COLUMN > limits.room()) {
+      throw new BadTextException(
+          "has %d columns but this heap has room for %d: raise -Xmx by TRIBUTARY_JAVA_OPTS"
+              .formatted(names.size(), limits.room() / BYTES_A_COLUMN));
+    }
+    makeColumns(names, limits.room());
     return this::add;
+  }
+
+  private void makeColumns(List<String> names, long roomBytes) {
+    header = List.copyOf(names);
+    entries = new ColumnEntries(source, names);
+    rules = entries;
+    store = new CellStore(source.path(), names.size() + 1, roomBytes);
+    ColumnCells.Room room = new ColumnCells.Room(names.size() + 1);
+    Vocabulary missing = source.statedMissing();
+    Map<Integer, DataSource.Column> formats = entries.formats();
+    for (String name : names) {
+      DataSource.Column stated =
+          formats.getOrDefault(columns.size(), DataSource.Column.named(null));
+      columns.add(
+          new Column(
+              name,
+              new ColumnCells(
+                  room,
+                  missing,
+                  stated.decimalComma() == null ? source.decimalComma() : stated.decimalComma(),
+                  stated.dates())));
+    }
   }
 
   private void add(Path file, long line, String[] cells) {
@@ -308,132 +360,75 @@ public final class Table {
           null);
     }
     if (rows == 0 || !files.lastEntry().getValue().equals(file)) {
-      files.put(rows, file);
+      beginFile(file);
     }
-    if (rows % BLOCK_ROWS == 0) {
-      if (blocks.size() > heldBlocks) {
-        spill(blocks.set(blocks.size() - 1, null));
-      }
-      blocks.add(new int[BLOCK_ROWS * width]);
-    }
-    int[] block = blocks.get(blocks.size() - 1);
-    int at = rows++ % BLOCK_ROWS * width;
+    int[] row = new int[cells.length + 1];
     for (int c = 0; c < cells.length; c++) {
-      block[at + c] = cell(columns.get(c), cells[c].strip());
+      row[c] = cellsOf(c).add(Words.strip(cells[c]), reader.storesNumber(c), line);
     }
-    block[at + cells.length] = (int) line;
+    row[cells.length] = (int) line;
+    store.add(row);
+    rows++;
   }
 
-  private int cell(Column column, String text) {
-    Spelling known = column.spellings.get(text);
-    float number = known == null ? number(text) : known.number;
-    if (!Float.isNaN(number)) {
-      column.numbers.accept(number);
-    }
-    if (known == null) {
-      boolean gap = Float.isNaN(number) && isGap(text);
-      // Half of the room is for words alone: a message can then quote one among many numbers.
-      int room = Math.min(2 * MAX_WORDS, MAX_ALL_WORDS / width) / (Float.isNaN(number) ? 1 : 2);
-      boolean wanted =
-          column.known == null
-              ? column.spellings.size() < room
-              : !column.known.isEmpty() && column.known.contains(key(text));
-      if (!gap && (!wanted || text.length() > Feature.MAX_CHARACTERS)) {
-        column.complete = false;
-        return unspelled(number);
-      }
-      known = new Spelling();
-      known.cell = FIRST_WORD + column.spellings.size();
-      known.number = number;
-      known.gap = gap;
-      column.spellings.put(text, known);
-    }
-    known.count++;
-    column.gaps += known.gap ? 1 : 0;
-    return known.cell;
-  }
-
-  private void spill(int[] block) {
-    try {
-      if (spilled == null) {
-        Path file = Files.createTempFile("tributary-table-", null);
-        spilled = new RandomAccessFile(file.toFile(), "rw");
-        if (!file.toFile().delete()) {
-          file.toFile().deleteOnExit();
-        }
-      }
-      ByteBuffer bytes = ByteBuffer.allocate(block.length * Integer.BYTES);
-      bytes.asIntBuffer().put(block);
-      spilled.write(bytes.array());
-    } catch (IOException e) {
-      throw Rows.failed(
-          "%s does not fit into memory, nor the rest into %s (%s): make room there, or name another directory by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR"
-              .formatted(source.path(), System.getProperty("java.io.tmpdir"), e.getMessage()),
-          e);
+  private void beginFile(Path file) {
+    files.put(rows, file);
+    NumberSurvey[] surveys = pass == Pass.SURVEY ? styles.begin(file, columns.size()) : null;
+    for (int c = 0; c < columns.size(); c++) {
+      cellsOf(c)
+          .beginFile(
+              pass == Pass.AS_SURVEYED ? styles.of(file, c) : NumberStyle.BY_CELL,
+              surveys == null ? null : surveys[c]);
     }
   }
 
-  /** The number that a cell of this table spells, or NaN. */
+  /** The number that a text spells by itself or with the stated decimal comma, or NaN. */
   public float number(String text) {
-    char point = Boolean.TRUE.equals(source.decimalComma()) ? ',' : '.';
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i); // Java reads more than people mean, such as 3d and 0x1p2
-      boolean sign =
-          (c == '-' || c == '+') && (i == 0 || Character.toLowerCase(text.charAt(i - 1)) == 'e');
-      if ((c < '0' || c > '9') && c != point && !sign && c != 'e' && c != 'E') {
-        return Float.NaN;
-      }
-    }
-    try {
-      double number = Double.parseDouble(text.replace(point, '.'));
-      return Math.abs(number) <= Feature.MAX_NUMBER ? (float) number : Float.NaN;
-    } catch (NumberFormatException e) {
-      return Float.NaN;
-    }
+    return Numeral.of(text)
+        .in(Boolean.TRUE.equals(source.decimalComma()) ? NumberStyle.COMMA : NumberStyle.BY_CELL);
   }
 
-  static boolean isGap(String text) {
-    return GAPS.contains(text.toLowerCase(Locale.ROOT));
+  /** The number in a cell, as its column is written, or NaN. */
+  public float number(int row, int column) {
+    return cellsOf(column).number(cellAt(row, column));
   }
 
-  /** What two spellings of a category have in common: programs write the code 1 as 1.0. */
-  static String key(String word) {
-    return Normalizer.normalize(word, Normalizer.Form.NFC)
-        .replaceFirst("^(-?[0-9]+)[.,]0{1,2}$", "$1");
+  /** What was stated or detected when it was read. */
+  public TableDecisions decisions() {
+    return new TableDecisions(this, reader, styles);
   }
 
-  /**
-   * Which of its column's spellings a cell is; −1 if it is a float, infinite for a word that was
-   * not kept.
-   */
-  static int wordOf(int cell) {
-    return cell >= FIRST_WORD ? cell - FIRST_WORD : -1;
+  ColumnCells cellsOf(int column) {
+    return columns.get(column).cells;
+  }
+
+  ColumnEntries entries() {
+    return rules;
+  }
+
+  /** See {@link Vocabulary#indexOf}. */
+  int indexOf(String name) {
+    return entries.indexOf(name);
+  }
+
+  /** Whether it was read for a private job. */
+  boolean isByRecord() {
+    return recordNames != null;
+  }
+
+  /** See {@link ColumnEntries#mistyped}; none where the names depend on the records. */
+  Map<String, String> mistyped(List<String> jobNames) {
+    return rules == entries ? entries.mistyped(jobNames) : Map.of();
   }
 
   /** The cells of a row, and then its line. */
   int[] cells(int row) {
-    int[] block = blocks.get(row / BLOCK_ROWS);
-    int at = row % BLOCK_ROWS * width;
-    return block == null ? fromDisk(row) : Arrays.copyOfRange(block, at, at + width);
+    return store.row(row);
   }
 
   /** One cell, without a copy of its row. */
   int cellAt(int row, int column) {
-    int[] block = blocks.get(row / BLOCK_ROWS);
-    return block == null ? fromDisk(row)[column] : block[row % BLOCK_ROWS * width + column];
-  }
-
-  private synchronized int[] fromDisk(int row) {
-    byte[] bytes = new byte[width * Integer.BYTES];
-    try {
-      spilled.seek((long) (row - heldBlocks * BLOCK_ROWS) * bytes.length);
-      spilled.readFully(bytes);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    int[] cells = new int[width];
-    ByteBuffer.wrap(bytes).asIntBuffer().get(cells);
-    return cells;
+    return store.cell(row, column);
   }
 
   /** Whether a row has these cells, as far as they were kept. */
@@ -443,26 +438,17 @@ public final class Table {
     }
     int[] cells = cells(row);
     return IntStream.range(0, texts.length)
-        .allMatch(
-            c -> {
-              Spelling known = columns.get(c).spellings.get(texts[c].strip());
-              return cells[c] == (known == null ? unspelled(number(texts[c].strip())) : known.cell);
-            });
-  }
-
-  /** The cell of a text that is not kept, by its number or NaN. */
-  static int unspelled(float number) {
-    return Float.floatToIntBits(Float.isNaN(number) ? Float.POSITIVE_INFINITY : number);
+        .allMatch(c -> cellsOf(c).holds(cells[c], Words.strip(texts[c])));
   }
 
   /** The cells of a column as texts, by row. */
   public IntFunction<String> texts(int column) {
-    List<String> words = columns.get(column).words();
+    List<String> words = cellsOf(column).words();
     return row -> {
       int cell = cellAt(row, column);
       float number = Float.intBitsToFloat(cell);
-      if (wordOf(cell) >= 0) {
-        return words.get(wordOf(cell));
+      if (ColumnCells.wordOf(cell) >= 0) {
+        return words.get(ColumnCells.wordOf(cell));
       }
       return Float.isFinite(number) ? Word.of(number) : "(a long text, or one of very many)";
     };
@@ -475,7 +461,8 @@ public final class Table {
    */
   public int column(String name, String key) {
     try {
-      return Rows.column(names(), name, key);
+      int at = indexOf(name);
+      return at >= 0 ? at : Rows.column(header, name, key);
     } catch (IOException e) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, source.path() + " " + e.getMessage(), e);
@@ -484,12 +471,12 @@ public final class Table {
 
   /** The names of all columns. */
   public List<String> names() {
-    return columns.stream().map(Column::name).toList();
+    return header;
   }
 
   /** All columns. */
   public List<Column> columns() {
-    return List.copyOf(columns);
+    return Collections.unmodifiableList(columns);
   }
 
   /** Number of rows. */
@@ -502,8 +489,9 @@ public final class Table {
     return files.floorEntry(row).getValue();
   }
 
-  long line(int row) {
-    return Integer.toUnsignedLong(cells(row)[width - 1]);
+  /** The line in which a row begins, from 1. */
+  public long line(int row) {
+    return Integer.toUnsignedLong(cellAt(row, columns.size()));
   }
 
   /** Where and how it was read. */

@@ -1,6 +1,9 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.DataProblem.Severity;
+import io.tributary.client.data.cells.NumberStyle;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.Word;
@@ -12,12 +15,12 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.table.ScaledRows;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -36,9 +39,15 @@ public final class TableReading {
   private static final float UNKNOWN = Float.POSITIVE_INFINITY;
 
   private static final int MAX_NAMED_VALUES = 20;
+  private static final int MAX_COMPARED_NAMES = 1_000_000;
 
   private final Table table;
   private final Field[] fields;
+  private final List<String> jobNames;
+  private final Map<String, String> mistyped; // entries of data.columns, by the job's names
+  private final boolean labelled;
+  private final List<String> unread; // names of the table
+
   private final int[] usable;
   private final ImageSize image; // null unless pictures are read
   private int misfits;
@@ -56,6 +65,9 @@ public final class TableReading {
     private final float gap;
     private final float[] gapNumbers;
     private final float[] byWord;
+    private final Map<Float, Float> byCode =
+        new HashMap<>(); // for codes whose spelling was not kept
+
     private final Map<Integer, Integer> unknownCells =
         new LinkedHashMap<>(); // with their first rows
     private long unknown;
@@ -69,11 +81,10 @@ public final class TableReading {
     Field(Feature feature, boolean isLabel) {
       this.feature = feature;
       this.isLabel = isLabel;
-      here = table.source().column(feature.name(), isLabel);
+      here = table.entries().of(feature.name(), isLabel);
       factor = here.factor();
       offset = here.offset();
-      List<String> names = table.names();
-      column = Collections.frequency(names, here.name()) == 1 ? names.indexOf(here.name()) : -1;
+      column = isMistyped() ? -1 : Math.max(-1, table.indexOf(here.name()));
       gap =
           feature.gap() == null
               ? DROPPED
@@ -82,34 +93,56 @@ public final class TableReading {
                   : Float.parseFloat(feature.gap());
       gapNumbers = new float[here.gaps().size()];
       plain = !feature.categorical() && factor == 1 && offset == 0 && gapNumbers.length == 0;
+      if (column < 0) {
+        byWord = new float[0];
+        return;
+      }
+      ColumnCells cells = table.cellsOf(column);
       for (int i = 0; i < gapNumbers.length; i++) {
-        gapNumbers[i] = table.number(here.gaps().get(i));
+        gapNumbers[i] = cells.statedNumber(here.gaps().get(i));
       }
-      Map<String, Integer> indices = new HashMap<>();
-      Map<String, String> renamed = new HashMap<>();
-      for (int i = 0; feature.categorical() && i < feature.values().size(); i++) {
-        indices.put(feature.values().get(i), i);
-        indices.putIfAbsent(Table.key(feature.values().get(i)), i);
-      }
-      here.values().forEach((own, name) -> renamed.put(Table.key(own), name));
-      List<String> words = column < 0 ? List.of() : table.columns().get(column).words();
+      List<String> known = feature.categorical() ? feature.values() : List.of();
+      Vocabulary values = Vocabulary.ofValues(known);
+      SiteWords site = new SiteWords(here, values);
+      List<String> words = cells.words();
       byWord = new float[words.size()];
       for (int i = 0; i < byWord.length; i++) {
-        String word =
-            renamed.isEmpty()
-                ? words.get(i)
-                : renamed.getOrDefault(Table.key(words.get(i)), words.get(i));
-        Integer index =
-            indices.isEmpty() ? null : indices.getOrDefault(word, indices.get(Table.key(word)));
-        if (here.gaps().contains(word) || (index == null && Table.isGap(word))) {
+        String word = site.renamed(words.get(i));
+        int index = values.indexOf(word);
+        float number = word.equals(words.get(i)) ? cells.numberOfWord(i) : cells.statedNumber(word);
+        if (site.isMissing(word)) {
           byWord[i] = DROPPED;
         } else {
           byWord[i] =
-              index == null
-                  ? converted(Float.intBitsToFloat(Table.unspelled(table.number(word))))
-                  : index.floatValue();
+              index >= 0 ? (float) index : converted(Float.isNaN(number) ? UNKNOWN : number);
         }
       }
+      if (feature.categorical() && !table.isByRecord()) {
+        Stream.concat(known.stream(), here.values().keySet().stream())
+            .filter(code -> code.matches("-?[0-9]{1,7}") && values.indexOf(site.renamed(code)) >= 0)
+            .forEach(
+                code ->
+                    byCode.merge(
+                        Float.valueOf(code),
+                        (float) values.indexOf(site.renamed(code)),
+                        (one, other) -> one.equals(other) ? one : UNKNOWN));
+      } else if (!feature.categorical()) {
+        here.values()
+            .forEach(
+                (code, word) -> {
+                  float number = cells.statedNumber(word);
+                  byCode.put(
+                      cells.statedNumber(code),
+                      site.isMissing(word)
+                          ? DROPPED
+                          : Float.isNaN(number) ? UNKNOWN : (float) (number * factor + offset));
+                });
+      }
+    }
+
+    /** Rows to predict for may lack the columns of other entries, so they get a warning only. */
+    private boolean isMistyped() {
+      return labelled && mistyped.containsKey(feature.name());
     }
 
     private float converted(float number) {
@@ -133,8 +166,13 @@ public final class TableReading {
     }
 
     float value(int cell) {
-      int word = Table.wordOf(cell);
-      return word < 0 ? converted(Float.intBitsToFloat(cell)) : byWord[word];
+      int word = ColumnCells.wordOf(cell);
+      if (word >= 0) {
+        return byWord[word];
+      }
+      float number = Float.intBitsToFloat(cell);
+      float value = converted(number);
+      return byCode.isEmpty() || Float.isNaN(value) ? value : byCode.getOrDefault(number, value);
     }
 
     /** Counts what a row has here, and says whether that can be used. */
@@ -169,9 +207,9 @@ public final class TableReading {
 
     /** The name here that is probably meant. */
     Optional<String> meant() {
-      List<String> free = new ArrayList<>(table.names());
-      Arrays.stream(fields).forEach(field -> free.remove(field.here.name()));
-      return like(here.name(), free);
+      return (long) fields.length * unread.size() > MAX_COMPARED_NAMES
+          ? Optional.empty()
+          : like(here.name(), unread);
     }
 
     List<String> unknownWords() {
@@ -179,16 +217,34 @@ public final class TableReading {
     }
 
     void addProblems(List<DataProblem> problems) {
-      if (column < 0) {
+      if (mistyped.containsKey(feature.name())) {
+        problems.add(
+            new DataProblem(
+                isMistyped() ? Severity.REFUSED : Severity.WARNING,
+                table.source().path(),
+                null,
+                ColumnEntries.mistyping(feature.name(), mistyped.get(feature.name()))));
+      }
+      if (column >= 0 && !feature.categorical()) {
+        table
+            .decisions()
+            .doubt(column, feature.name())
+            .filter(doubt -> doubt.severity() == Severity.WARNING)
+            .ifPresent(problems::add);
+      }
+      if (column < 0 && !isMistyped()) {
         String why =
-            table.names().contains(here.name())
+            table.indexOf(here.name()) == Vocabulary.AMBIGUOUS
                 ? "two columns are called " + here.name() + ": rename one"
                 : "there is no column %s: %s Say what the job's %s is called here by data.columns in the site's file"
                     .formatted(
                         here.name(),
                         meant()
                             .map(name -> "did you mean " + name + "?")
-                            .orElse("the columns are " + Rows.shown(table.names()) + "."),
+                            .orElse(
+                                "the columns are "
+                                    + Rows.shown(table.names())
+                                    + " (if that is not the header, state data.header-line)."),
                         feature.name());
         problems.add(new DataProblem(Severity.REFUSED, table.source().path(), null, why));
       }
@@ -201,11 +257,7 @@ public final class TableReading {
                         isLabel ? "classes" : "values",
                         Rows.shown(feature.values()),
                         feature.name())
-                : words.get(0).matches("-?[0-9]+,[0-9]+")
-                    ? "no number: if the comma stands before decimals, state decimal-comma: true"
-                        + " under data in the site's file, or give --decimal-comma"
-                    : "no number: mend the rows, or list what means a gap as data.columns.%s.gaps in the site's file"
-                        .formatted(feature.name());
+                : noNumber(words.get(0));
         problems.add(
             at(
                 Severity.REFUSED,
@@ -249,6 +301,33 @@ public final class TableReading {
       }
     }
 
+    /** Why a cell is no number, and what to do. */
+    private String noNumber(String word) {
+      Numeral numeral = Numeral.of(word);
+      String key = "data.columns." + feature.name();
+      if (here.dates() != null) {
+        return "no date in the order %s with a year of four digits: mend the rows, or change %s.dates"
+            .formatted(here.dates(), key);
+      }
+      if (numeral.isAmbiguous()) {
+        return "ambiguous. " + word + " " + NumberStyles.ambiguity(word, feature.name());
+      }
+      if (Float.isNaN(numeral.in(NumberStyle.POINT))
+          != Float.isNaN(numeral.in(NumberStyle.COMMA))) {
+        return "no number in a column with a %s: mend the decimal and thousands separators, or state %s.decimal-comma"
+            .formatted(table.decisions().numberFormat(column), key);
+      }
+      if (Stream.of(DateOrder.values()).anyMatch(order -> !Float.isNaN(order.days(word)))) {
+        return "a date: to read it as days since 1970-01-01, state %s.dates in the site's file (day-first, month-first or year-first)"
+            .formatted(key);
+      }
+      return "no number: mend the rows, or list what means a gap as %s.gaps in the site's file"
+              .formatted(key)
+          + (unknown == 1 && unknownCells.containsValue(0)
+              ? ". A row of units below the header must be removed"
+              : "");
+    }
+
     /** Its entry of {@code data.columns} with what would mend it; capitals are to be filled in. */
     String proposal() {
       String name = column < 0 ? meant().orElse("COLUMN") : here.name();
@@ -266,6 +345,12 @@ public final class TableReading {
               .add("name: " + Word.yaml(name));
       if (hasOtherUnit() || factor != 1) {
         keys.add("factor: " + (hasOtherUnit() ? "FACTOR" : Word.of(factor)));
+      }
+      if (here.decimalComma() != null) {
+        keys.add("decimal-comma: " + here.decimalComma());
+      }
+      if (here.dates() != null) {
+        keys.add("dates: " + here.dates());
       }
       if (offset != 0) {
         keys.add("offset: " + Word.of(offset));
@@ -308,11 +393,25 @@ public final class TableReading {
     }
     this.image = image;
     this.table = table;
+    this.labelled = label != null;
+    this.jobNames =
+        Stream.concat(features.stream(), Stream.ofNullable(label).map(Label::column))
+            .map(Feature::name)
+            .toList();
+    this.mistyped = table.mistyped(jobNames);
     this.fields =
         Stream.concat(
                 features.stream().map(feature -> new Field(feature, false)),
                 Stream.ofNullable(label).map(known -> new Field(known.column(), true)))
             .toArray(Field[]::new);
+    Set<Integer> read = Stream.of(fields).map(field -> field.column).collect(Collectors.toSet());
+    this.unread =
+        read.contains(-1)
+            ? IntStream.range(0, table.names().size())
+                .filter(c -> !read.contains(c))
+                .mapToObj(table.names()::get)
+                .toList()
+            : List.of();
     this.usable = rows.filter(this::count).toArray();
   }
 
@@ -461,6 +560,10 @@ public final class TableReading {
   public List<DataProblem> problems() {
     List<DataProblem> problems = new ArrayList<>();
     Arrays.stream(fields).forEach(field -> field.addProblems(problems));
+    problems.addAll(table.decisions().warnings());
+    if (labelled && !table.isByRecord()) {
+      problems.addAll(table.entries().strays(jobNames));
+    }
     if (misfits > 0) {
       problems.add(
           new DataProblem(
@@ -513,6 +616,7 @@ public final class TableReading {
   public List<String> proposals() {
     return Arrays.stream(fields)
         .filter(field -> field.column < 0 || field.unknown > 0 || field.hasOtherUnit())
+        .filter(field -> !field.isMistyped())
         .map(Field::proposal)
         .toList();
   }

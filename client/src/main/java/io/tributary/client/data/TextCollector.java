@@ -1,5 +1,7 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import java.io.IOException;
@@ -45,6 +47,8 @@ final class TextCollector {
   private int count;
   private int rows;
   private int emptyTexts;
+  private int withoutLabel;
+  private final Vocabulary missing;
   private final List<Long> persons = new ArrayList<>();
   private final List<Long> personsOfEmpty = new ArrayList<>();
 
@@ -52,6 +56,7 @@ final class TextCollector {
     this.source = source;
     this.limits = limits;
     this.problems = problems;
+    this.missing = source.statedMissing();
   }
 
   DataSource source() {
@@ -96,17 +101,23 @@ final class TextCollector {
    * @param line its first
    * @param ownLabel as this site calls it; null if texts have none
    * @param person null without {@code data.person}
+   * @return whether it is kept as a text
    */
-  void addRow(Path file, long line, String text, String ownLabel, String person) {
+  boolean addRow(Path file, long line, String text, String ownLabel, String person) {
     countRow();
-    String label = ownLabel == null ? null : ownLabel.strip();
+    String label = ownLabel == null ? null : Words.strip(ownLabel);
     String problem = label == null ? null : problemOfLabel(label);
-    if (problem == null && text.isBlank()) {
+    boolean unlabelled = label != null && (label.isEmpty() || missing.contains(label));
+    if (unlabelled && !text.isBlank()) {
+      withoutLabel++;
+    }
+    if (problem == null && (unlabelled || text.isBlank())) { // it stays a record of a private job
+
       countEmpty();
       if (person != null) {
         personsOfEmpty.add(Records.person(person));
       }
-      return;
+      return false;
     }
     if (problem == null && text.indexOf('\0') >= 0) {
       problem = "the text holds a NUL character: state data.encoding, or mend the row";
@@ -119,12 +130,11 @@ final class TextCollector {
     } else if (person != null) {
       persons.add(Records.person(person));
     }
+    return problem == null;
   }
 
   private String problemOfLabel(String label) {
-    if (label.isEmpty()) {
-      return "the label is empty: fill it in, or remove the row";
-    }
+
     if (label.length() > limits.maxLabelChars()) {
       return "the label has "
           + label.length()
@@ -308,7 +318,12 @@ final class TextCollector {
 
   /** Rows or files without a text. */
   int emptyTexts() {
-    return emptyTexts;
+    return emptyTexts - withoutLabel;
+  }
+
+  /** Texts that are left out because their label is missing. */
+  int withoutLabel() {
+    return withoutLabel;
   }
 
   /** Texts of each label, as this site calls it. */

@@ -1,6 +1,9 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,6 +11,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -27,14 +31,10 @@ public final class TextColumns {
   private static final Pattern LABELS =
       Pattern.compile("(?i)labels?|class|category|sentiment|target");
 
-  /** An index that pandas wrote has no name. */
   private static final Pattern IDS =
-      Pattern.compile("(?i:|idx|index|uuid|(.*[^a-z])?id)|.*[a-z](Id|ID)");
-
-  private static final Pattern NUMBER = Pattern.compile("[-+]?[0-9.,]+([eE][-+]?[0-9]+)?");
+      Pattern.compile("(?i:idx|index|uuid|(.*[^a-z])?id)|.*[a-z](Id|ID)");
 
   private final Set<String> names = new LinkedHashSet<>();
-  private String delimiter; // null for the one that the file's ending stands for
   private boolean words; // in the column TEXT
   private int rows;
 
@@ -58,7 +58,7 @@ public final class TextColumns {
       return Optional.empty();
     }
     List<Path> files = DataFiles.at(stated.location());
-    List<DataFormat> formats = files.stream().map(DataFormat::ofFile).distinct().toList();
+    List<DataFormat> formats = files.stream().map(stated::formatOf).distinct().toList();
     if (formats.size() != 1 || !hasRows(formats.get(0))) {
       return Optional.empty();
     }
@@ -71,7 +71,7 @@ public final class TextColumns {
     keys.put("format", formats.get(0));
     keys.put("text", List.of(TEXT));
     keys.put("label", label);
-    keys.put("delimiter", found.delimiter);
+
     return Optional.of(Kinds.create(DataSource.class, keys));
   }
 
@@ -81,38 +81,37 @@ public final class TextColumns {
 
   /** Looks at a file. What is wrong with it is left to the reading that follows. */
   static TextColumns of(Path file, DataFormat format, DataSource stated) {
-    DataSource table =
-        new DataSource(
-            file.toString(),
-            null,
-            null,
-            null,
-            null,
-            stated.delimiter(),
-            stated.header(),
-            stated.encoding());
-    Rows reader = new Rows(table, DataLimits.standard(), (in, line, problem) -> {});
+    Map<String, Object> keys = stated.layoutKeys(format);
+    keys.put("path", file.toString());
+    if (stated.hasHeader() || stated.text() != null) { // they help to find the header
+      keys.put("text", Objects.requireNonNullElse(stated.text(), List.of(TEXT)));
+      keys.put("label", stated.label());
+    }
+    RowReader reader =
+        new RowReader(
+            Kinds.create(DataSource.class, keys),
+            DataLimits.standard(),
+            new DataProblems(0),
+            (in, line, problem) -> {});
     TextColumns found = new TextColumns();
     try {
       if (format == DataFormat.CSV) {
-        char used = reader.delimiter(file);
-        found.delimiter =
-            used == table.delimiterOf(file)
-                ? stated.delimiter()
-                : used == '\t' ? "tab" : String.valueOf(used);
-        reader.csv(
+        reader.cells(
             file,
             header -> {
               found.names.addAll(header);
-              int text = header.indexOf(TEXT);
-              return (in, line, cells) -> found.sample(text < 0 ? null : cells[text]);
+              int text = Vocabulary.ofNames(header).indexOf(TEXT);
+              if (text < 0) {
+                throw new SampleComplete();
+              }
+              return (in, line, cells) -> found.sample(cells[text]);
             });
       } else {
-        reader.jsonLines(
+        reader.objects(
             file,
             (in, line, values) -> {
               found.names.addAll(values.keySet());
-              Rows.Value text = values.get(TEXT);
+              JsonRows.Value text = TextFiles.value(values, TEXT);
               found.sample(
                   text != null && text.kind() == JsonToken.VALUE_STRING ? text.text() : null);
             });
@@ -124,16 +123,20 @@ public final class TextColumns {
   }
 
   private void sample(String text) throws SampleComplete {
-    words |= text != null && !Table.isGap(text.strip()) && !NUMBER.matcher(text.strip()).matches();
+    words |= text != null && !Words.isMissing(text.strip()) && !Numeral.of(text.strip()).isNumber();
     if (++rows == SAMPLED_ROWS || names.size() > DataLimits.standard().maxColumns()) {
       throw new SampleComplete();
     }
   }
 
-  /** Whether there is nothing but texts, this label and an id. */
+  /**
+   * Whether there is nothing but texts, this label, an id, and columns without a name such as
+   * pandas' index.
+   */
   boolean areTexts(String label) {
+    Vocabulary read = Vocabulary.ofNames(label == null ? List.of(TEXT) : List.of(TEXT, label));
     List<String> others =
-        names.stream().filter(name -> !name.equals(TEXT) && !name.equals(label)).toList();
+        names.stream().filter(name -> !name.isEmpty() && !read.contains(name)).toList();
     return words
         && !TEXT.equals(label)
         && others.size() <= 1
@@ -150,8 +153,7 @@ public final class TextColumns {
     return names;
   }
 
-  /** The value for {@code data.delimiter}, or null if none is needed. */
-  String delimiter() {
-    return delimiter;
+  boolean has(String name) {
+    return Vocabulary.ofNames(names).contains(name);
   }
 }

@@ -2,6 +2,8 @@ package io.tributary.client.data;
 
 import static io.tributary.common.config.UserErrorException.usage;
 
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
@@ -72,12 +74,13 @@ public final class TextCorpus {
   }
 
   private boolean foldersAreClasses(int level, List<String> classes) {
+    Vocabulary known = Vocabulary.ofValues(classes);
     return files.stream()
         .map(root::relativize)
         .allMatch(
             file ->
                 file.getNameCount() > level + 1
-                    && classes.contains(stated.labelFor(file.getName(level).toString())));
+                    && known.contains(stated.labelFor(file.getName(level).toString())));
   }
 
   /** The files and folders at the top of the directory, or the one file. */
@@ -88,7 +91,7 @@ public final class TextCorpus {
     try (Stream<Path> entries = Files.list(root)) {
       List<Path> parts =
           entries
-              .filter(entry -> !name(entry).startsWith("."))
+              .filter(entry -> !DataFiles.hidden(entry))
               .sorted(Comparator.comparing(TextCorpus::name))
               .toList();
       if (parts.isEmpty()) {
@@ -168,7 +171,13 @@ public final class TextCorpus {
       }
     }
     SortedMap<String, TextDataset> joined = new TreeMap<>();
-    read.forEach((site, own) -> joined.put(site, TextDatasets.concat(own)));
+    read.forEach(
+        (site, own) ->
+            joined.put(
+                site,
+                classes.isEmpty()
+                    ? TextDatasets.concat(own)
+                    : TextDatasets.withClasses(TextDatasets.concat(own), classes)));
     return joined;
   }
 
@@ -186,9 +195,10 @@ public final class TextCorpus {
           "%s is in the formats %s, but a site's texts are in one of text, csv and json-lines: move the other files away"
               .formatted(part, formats));
     }
-    Map<String, Object> keys = new HashMap<>();
+    Map<String, Object> keys =
+        stated.layoutKeys(formats.isEmpty() ? DataFormat.TEXT : formats.get(0));
     keys.put("path", part.toString());
-    keys.put("encoding", stated.encoding());
+
     if (formats.isEmpty() || formats.get(0) == DataFormat.TEXT) {
       boolean folders = Files.isDirectory(part) && stated.format() != DataFormat.TEXT;
       keys.put("format", folders ? DataFormat.FOLDERS : DataFormat.TEXT);
@@ -200,18 +210,16 @@ public final class TextCorpus {
       text.forEach(column -> requireColumn(own.get(0), found, column, "--text"));
       if (label != null) {
         requireColumn(own.get(0), found, label, "--label");
-        if (text.contains(label)) {
+        if (text.stream().anyMatch(label::equalsIgnoreCase)) {
           throw usage(
               "the column " + label + " is both text and label: name another by --text or --label");
         }
         keys.put("label", label);
         keys.put("labels", stated.labels());
       }
-      keys.put("format", formats.get(0));
+
       keys.put("text", text);
       keys.put("person", stated.person());
-      keys.put("delimiter", found.delimiter());
-      keys.put("header", formats.get(0) == DataFormat.CSV ? stated.header() : null);
     }
     try {
       return Kinds.create(DataSource.class, keys);
@@ -236,7 +244,7 @@ public final class TextCorpus {
 
   /** By its ending; a stated format holds for other endings, and plain text for all. */
   private DataFormat format(Path file) {
-    DataFormat ending = DataFormat.ofFile(file);
+    DataFormat ending = stated.formatOf(file);
     if (stated.format() == null) {
       return ending;
     }
@@ -247,14 +255,12 @@ public final class TextCorpus {
   }
 
   private static void requireColumn(Path file, TextColumns found, String column, String option) {
-    if (found.names().contains("messages")
-        && option.equals("--text")
-        && !found.names().contains(column.strip())) {
+    if (found.names().contains("messages") && option.equals("--text") && !found.has(column)) {
       throw usage(
           file
               + " looks like chat messages, and chat templates are not applied: join each conversation into one field named text, or name a column of plain texts by --text");
     }
-    if (!found.names().isEmpty() && !found.names().contains(column.strip())) {
+    if (!found.names().isEmpty() && !found.has(column)) {
       throw usage(
           "%s has no column %s: name one of its columns (%s) by %s"
               .formatted(file, column, Rows.shown(found.names()), option));
@@ -268,11 +274,12 @@ public final class TextCorpus {
           "%d of the %d texts in %s have no label: put each into a folder that is named like its class, or give CSV or JSON Lines with a column of labels"
               .formatted(without, texts.textCount(), part));
     }
+    Vocabulary known = Vocabulary.ofValues(classes);
     List<String> others =
         texts.texts().stream()
             .map(TextDataset.Text::label)
             .distinct()
-            .filter(label -> !classes.contains(label))
+            .filter(label -> known.indexOf(label) < 0 && !Words.isMissing(label))
             .toList();
     if (!classes.isEmpty() && !others.isEmpty()) {
       throw usage(
@@ -295,7 +302,9 @@ public final class TextCorpus {
   }
 
   private static String siteName(Path part) {
-    return Files.isDirectory(part) ? name(part) : name(part).replaceFirst("\\.[^.]*$", "");
+    return Files.isDirectory(part)
+        ? name(part)
+        : name(part).replaceFirst("(?i)\\.[^.]*(\\.gz)?$", "");
   }
 
   private static String name(Path path) {

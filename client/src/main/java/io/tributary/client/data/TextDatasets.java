@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Vocabulary;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
@@ -25,6 +27,25 @@ public final class TextDatasets {
       selected.add(from, record);
     }
     return selected.build();
+  }
+
+  /**
+   * Labelled texts with each label spelled as its class. A text of no class becomes an empty
+   * record.
+   */
+  static TextDataset withClasses(TextDataset from, List<String> classes) {
+    if (from.texts().stream()
+        .map(TextDataset.Text::label)
+        .allMatch(Set.copyOf(classes)::contains)) {
+      return from;
+    }
+    Vocabulary known = Vocabulary.ofValues(classes);
+    Builder all = new Builder();
+    for (int record = 0; record < from.textCount() + from.emptyTexts(); record++) {
+      int at = record < from.textCount() ? known.indexOf(from.label(record)) : -1;
+      all.add(from, record, at < 0, at < 0 ? null : classes.get(at));
+    }
+    return all.build();
   }
 
   /** All records of these, in order. */
@@ -91,6 +112,10 @@ public final class TextDatasets {
 
     void add(TextDataset from, int record) {
       boolean empty = record >= from.textCount();
+      add(from, record, empty, empty ? null : from.texts().get(record).label());
+    }
+
+    void add(TextDataset from, int record, boolean empty, String label) {
       if (from.persons() != null) {
         (empty ? personsOfEmpty : persons).add(from.persons()[record]);
       }
@@ -104,7 +129,7 @@ public final class TextDatasets {
       TextDataset.Text text = from.texts().get(record);
       int start = bytes.size();
       bytes.write(from.bytes(), text.start(), text.end() - text.start());
-      texts.add(new TextDataset.Text(text.label(), start, bytes.size()));
+      texts.add(new TextDataset.Text(label, start, bytes.size()));
     }
 
     TextDataset build() {

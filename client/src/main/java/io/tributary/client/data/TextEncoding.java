@@ -5,12 +5,9 @@ import io.tributary.common.model.KebabCase;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
-/**
- * How a site's files spell characters; {@code data.encoding} of its file. It is stated and never
- * guessed: a wrong guess would spoil a model without any other sign.
- */
+/** How a site's files spell characters; {@code data.encoding} of its file. */
 public enum TextEncoding {
-  /** The default. */
+  /** With or without a byte-order mark. */
   @JsonProperty("utf-8")
   UTF_8(StandardCharsets.UTF_8),
   /** Latin-1: every byte is a character, so that no mistake can be found. */
@@ -21,7 +18,19 @@ public enum TextEncoding {
   WINDOWS_1252(Charset.forName("windows-1252")),
   /** With a byte-order mark, or big-endian without one. */
   @JsonProperty("utf-16")
-  UTF_16(StandardCharsets.UTF_16);
+  UTF_16(StandardCharsets.UTF_16),
+  /** Little-endian without a byte-order mark. */
+  @JsonProperty("utf-16le")
+  UTF_16LE(StandardCharsets.UTF_16LE),
+  /** What Windows in Central Europe writes. */
+  @JsonProperty("windows-1250")
+  WINDOWS_1250(Charset.forName("windows-1250")),
+  /** What Windows writes for Cyrillic. */
+  @JsonProperty("windows-1251")
+  WINDOWS_1251(Charset.forName("windows-1251")),
+  /** The default: UTF-8, unless a file shows that it is UTF-16 or Windows-1252. */
+  @JsonProperty("auto")
+  AUTO(StandardCharsets.UTF_8);
 
   private final Charset charset;
 

@@ -1,9 +1,11 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.tributary.client.data.cells.Vocabulary;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +18,7 @@ import java.util.stream.Stream;
 final class TextFiles {
   private final TextCollector into;
   private final DataSource source;
-  private final Rows rows;
+  private final RowReader rows;
   private final SiteColumn sites; // null at a real site
 
   TextFiles(TextCollector into, SiteColumn sites) {
@@ -24,9 +26,10 @@ final class TextFiles {
     this.into = into;
     this.source = into.source();
     this.rows =
-        new Rows(
+        new RowReader(
             source,
             into.limits(),
+            into.problems(),
             (file, line, problem) -> {
               into.countRow();
               into.problems().unreadable(file, line, problem);
@@ -43,9 +46,9 @@ final class TextFiles {
       case SQL, IMAGES -> throw new IllegalStateException(source.format() + " holds no texts");
       case TEXT -> whole(file, null);
       case FOLDERS -> whole(file, DataFiles.folder(source.location(), file));
-      case CSV -> rows.csv(file, this::columns);
+      case CSV -> rows.cells(file, this::columns);
       case JSON_LINES ->
-          rows.jsonLines(
+          rows.objects(
               file,
               (in, line, values) ->
                   addRow(in, line, text(values), label(values), person(values), site(values)));
@@ -53,7 +56,7 @@ final class TextFiles {
   }
 
   private void addRow(Path file, long line, String text, String label, String person, String site) {
-    into.addRow(file, line, text, label, person);
+    boolean kept = into.addRow(file, line, text, label, person);
     if (sites == null) {
       return;
     }
@@ -65,12 +68,12 @@ final class TextFiles {
               "the row has no site in %s, which %s names: fill it in, or remove the row"
                   .formatted(sites.name(), SiteColumn.OPTION));
     } else {
-      sites.add(site, text.isBlank());
+      sites.add(site, !kept);
     }
   }
 
-  private String site(Map<String, Rows.Value> values) {
-    Rows.Value value = sites == null ? null : values.get(sites.name());
+  private String site(Map<String, JsonRows.Value> values) {
+    JsonRows.Value value = sites == null ? null : value(values, sites.name());
     return value == null || value.kind() == JsonToken.VALUE_NULL ? null : value.text();
   }
 
@@ -79,15 +82,43 @@ final class TextFiles {
     long size = Files.size(file);
     if (size == 0) {
       into.countEmpty();
-    } else if (source.encoding() == TextEncoding.UTF_8) {
-      try (InputStream in = Files.newInputStream(file)) {
-        into.appendUtf8(in, (int) size, label);
-      }
-    } else {
-      try (Reader reader = rows.open(file)) {
+    } else if (!readAsUtf8(file, size, label)) {
+      try (Reader reader = rows.text(file, "text")) {
         into.appendDecoded(reader, label);
       }
     }
+  }
+
+  /** Most files are UTF-8, and need no detection. */
+  private boolean readAsUtf8(Path file, long size, String label) throws IOException {
+    if (!source.encoding().charset().equals(StandardCharsets.UTF_8)) {
+      return false;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      into.appendUtf8(in, (int) size, label);
+      return true;
+    } catch (BadTextException e) {
+      BinaryRows.requireText(file, source);
+      if (!UnpackedBytes.isGzip(file)
+          && EncodingDetector.of(file, source.encoding(), size) == TextEncoding.UTF_8) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** How the files were read, but for plain texts in UTF-8. */
+  List<FileLayout> layouts() {
+    return rows.layouts();
+  }
+
+  /** What an object holds under a key, however that is spelled; or null. */
+  static JsonRows.Value value(Map<String, JsonRows.Value> object, String key) {
+    if (object.containsKey(key)) {
+      return object.get(key);
+    }
+    int at = Vocabulary.ofNames(object.keySet()).indexOf(key);
+    return at < 0 ? null : List.copyOf(object.values()).get(at);
   }
 
   private Rows.Sink<String[]> columns(List<String> names) throws IOException {
@@ -112,16 +143,16 @@ final class TextFiles {
     return parts.filter(part -> !part.isBlank()).collect(Collectors.joining("\n"));
   }
 
-  private String text(Map<String, Rows.Value> values) throws BadTextException {
+  private String text(Map<String, JsonRows.Value> values) throws BadTextException {
     List<String> parts = new ArrayList<>();
     for (String name : source.text()) {
-      Rows.Value value = values.get(name);
+      JsonRows.Value value = value(values, name);
       if (value == null) {
         throw new BadTextException("the object has no key " + name + ", which data.text names");
       }
       if (value.kind() == JsonToken.VALUE_STRING) {
         parts.add(value.text());
-      } else if (value.kind() != JsonToken.VALUE_NULL) {
+      } else if (value.kind() != JsonToken.VALUE_NULL && !"NaN".equals(value.text())) {
         throw new BadTextException(
             name + " is " + nameOf(value.kind()) + ": data.text must name a text in quotes");
       }
@@ -129,23 +160,22 @@ final class TextFiles {
     return joined(parts.stream());
   }
 
-  private String person(Map<String, Rows.Value> values) throws BadTextException {
-    if (source.person() != null && !values.containsKey(source.person())) {
+  private String person(Map<String, JsonRows.Value> values) throws BadTextException {
+    if (source.person() != null && value(values, source.person()) == null) {
       throw new BadTextException(
           "the object has no key " + source.person() + ", which data.person names");
     }
-    return source.person() == null ? null : String.valueOf(values.get(source.person()).text());
+    return source.person() == null ? null : String.valueOf(value(values, source.person()).text());
   }
 
   /** A label may be a number or a truth value, taken as it is written. */
-  private String label(Map<String, Rows.Value> values) throws BadTextException {
+  private String label(Map<String, JsonRows.Value> values) throws BadTextException {
     if (source.label() == null) {
       return null;
     }
-    Rows.Value value = values.get(source.label());
+    JsonRows.Value value = value(values, source.label());
     if (value == null || value.kind() == JsonToken.VALUE_NULL) {
-      throw new BadTextException(
-          "the object has no label in key " + source.label() + ": fill it in, or remove the line");
+      return "";
     }
     if (!value.kind().isScalarValue()) {
       throw new BadTextException(

@@ -1,5 +1,7 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.SingleTexts;
@@ -52,10 +54,14 @@ public final class TokenizedTexts {
     return counts;
   }
 
-  /** Labels of texts that are none of these classes, with the number of texts of each. */
+  /**
+   * Labels of texts that are neither one of these classes nor missing, with the number of texts of
+   * each.
+   */
   public SortedMap<String, Integer> labelsBeside(List<String> classes) {
     SortedMap<String, Integer> others = textsByLabel();
-    others.keySet().removeAll(classes);
+    Vocabulary known = Vocabulary.ofValues(classes);
+    others.keySet().removeIf(label -> known.indexOf(label) >= 0 || Words.isMissing(label));
     return others;
   }
 
@@ -67,8 +73,9 @@ public final class TokenizedTexts {
   /** The texts with their labels as classes; those of other labels are left out. */
   public LabelledTexts labelled(List<String> classes) {
     LabelledTexts labelled = new LabelledTexts(tokens);
+    Vocabulary known = Vocabulary.ofValues(classes);
     for (TextDataset.Text text : texts) {
-      int label = text.label() == null ? -1 : classes.indexOf(text.label());
+      int label = text.label() == null ? -1 : known.indexOf(text.label());
       if (label >= 0) {
         labelled.add(text.start(), text.end(), label);
       }
@@ -79,6 +86,7 @@ public final class TokenizedTexts {
   /** The texts one by one; those from {@link #count} on are empty. */
   public SingleTexts single(JobSpec job) {
     List<String> classes = job.data().classes();
+    Vocabulary known = Vocabulary.ofValues(classes == null ? List.of() : classes);
     return new SingleTexts(
         job,
         tokens,
@@ -86,9 +94,7 @@ public final class TokenizedTexts {
         index -> {
           TextDataset.Text text = index < count() ? text(index) : new TextDataset.Text(null, 0, 0);
           return new SingleTexts.Text(
-              text.start(),
-              text.end(),
-              classes == null || text.label() == null ? -1 : classes.indexOf(text.label()));
+              text.start(), text.end(), text.label() == null ? -1 : known.indexOf(text.label()));
         });
   }
 }

@@ -1,0 +1,226 @@
+package io.tributary.client.data;
+
+import io.tributary.common.config.OneLine;
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The one reader of files with rows, for tables, labelled texts and predictions alike. It detects
+ * what the site does not state, and keeps what it has decided.
+ *
+ * <pre>
+ *   UnpackedBytes ─► DecodingReader ─┬► JsonRows
+ *                                    └► CsvRows ─┬► TableHead ─► TableFooter
+ *                                    BinaryRows ─┘
+ * </pre>
+ */
+final class RowReader {
+  /** With fewer delimiters in it, a quoted cell that looks like rows may well be a text. */
+  private static final int TELLING_DELIMITERS = 5;
+
+  private final DataSource source;
+  private final DataLimits limits;
+  private final Rows.Sink<String> bad;
+  private final DataProblems warnings;
+  private final Map<Path, FileLayout> layouts = new LinkedHashMap<>();
+  private BitSet numbers;
+  private boolean warnedOfEncoding;
+
+  /** A reader that tells {@code bad} what is wrong with a row, and goes on with the next. */
+  RowReader(DataSource source, DataLimits limits, DataProblems warnings, Rows.Sink<String> bad) {
+    this.source = source;
+    this.limits = limits;
+    this.warnings = warnings;
+    this.bad = bad;
+  }
+
+  /** Of the files that were read. */
+  List<FileLayout> layouts() {
+    return List.copyOf(layouts.values());
+  }
+
+  FileLayout layout(Path file) {
+    return layouts.get(file);
+  }
+
+  /** Whether the file stores this cell of the current row as a number. */
+  boolean storesNumber(int column) {
+    return numbers != null && numbers.get(column);
+  }
+
+  /** The characters of a file that is no table. */
+  Reader text(Path file, String format) throws IOException {
+    BinaryRows.requireText(file, source);
+    TextEncoding encoding = encoding(file);
+    layouts.put(
+        file, new FileLayout(file.toString(), packed(file, format), encoding, null, null, null));
+    return open(file, encoding);
+  }
+
+  /** Reads one JSON object a line. A sink refuses a row by {@link BadTextException}. */
+  void objects(Path file, Rows.Sink<Map<String, JsonRows.Value>> sink) throws IOException {
+    new JsonRows(limits, bad).read(file, text(file, "JSON Lines"), sink);
+  }
+
+  /** Reads CSV or a binary table, whichever the file holds. */
+  void cells(Path file, Rows.Header header) throws IOException {
+    try (BinaryRows binary = BinaryRows.open(file, source).orElse(null)) {
+      if (binary != null) {
+        TableHead head = new TableHead(binary, source, binary.isSheet());
+        int footer = copy(file, head, null, header);
+        boolean sheet = binary.isSheet() && !head.isEmpty();
+        layouts.put(
+            file,
+            new FileLayout(
+                file.toString(),
+                binary.description(),
+                null,
+                null,
+                sheet ? head.first().line() : null,
+                footer));
+        return;
+      }
+    }
+    TextEncoding encoding = encoding(file);
+    CsvDialect dialect;
+    try (Reader in = open(file, encoding)) {
+      dialect = CsvDialect.detect(in, file, source);
+    }
+    try (Reader in = open(file, encoding);
+        CsvRows rows = new CsvRows(in, dialect, limits.maxRowChars())) {
+      TableHead head = new TableHead(rows, source, true);
+      int footer = copy(file, head, dialect, header);
+      layouts.put(
+          file,
+          new FileLayout(
+              file.toString(),
+              packed(file, "CSV"),
+              encoding,
+              dialect.delimiterName(),
+              head.isEmpty() ? null : head.first().line(),
+              footer));
+    }
+  }
+
+  private static String packed(Path file, String format) throws IOException {
+    return UnpackedBytes.isGzip(file) ? format + " in gzip" : format;
+  }
+
+  private TextEncoding encoding(Path file) throws IOException {
+    TextEncoding found = EncodingDetector.of(file, source.encoding(), limits.maxFileBytes());
+    if (found == TextEncoding.WINDOWS_1252 && found != source.encoding() && !warnedOfEncoding) {
+      warnedOfEncoding = true;
+      warnings.warn(
+          file, "read as windows-1252: state data.encoding (--encoding) to confirm or change that");
+    }
+    return found;
+  }
+
+  private Reader open(Path file, TextEncoding encoding) throws IOException {
+    return new DecodingReader(UnpackedBytes.of(file), encoding, limits.maxFileBytes());
+  }
+
+  /**
+   * Hands on the header and the rows of data.
+   *
+   * @param dialect null for a binary table, whose cells cannot slip into another column
+   * @return the number of rows in the footer
+   */
+  private int copy(Path file, TableHead head, CsvDialect dialect, Rows.Header header)
+      throws IOException {
+    if (head.isEmpty()) {
+      RawRow broken = head.next();
+      if (broken != null) {
+        bad.row(file, broken.line(), broken.fault());
+      }
+      return 0;
+    }
+    requireColumns(head.first().width());
+    List<String> names = head.names();
+    int width = head.rowWidth();
+    Rows.Sink<String[]> sink = header.columns(names);
+    // "Total" is a text like any other.
+    TableFooter rows =
+        new TableFooter(
+            head,
+            source.footerRows() == null && source.text() != null
+                ? Integer.valueOf(0)
+                : source.footerRows());
+    for (RawRow row = rows.next(); row != null; row = rows.next()) {
+      if (row.fault() != null) {
+        bad.row(file, row.line(), row.fault());
+      } else if (dialect != null && (row.width() != width || row.extent() > names.size())) {
+        bad.row(file, row.line(), misfit(row, names.size(), width));
+      } else if (dialect == null || quotesAreSound(file, row, names, dialect)) {
+        numbers = row.numbers();
+        sink.row(file, row.line(), fitted(row.cells(), names.size()));
+      }
+    }
+    if (source.footerRows() == null && !rows.leftOut().isEmpty()) {
+      warnings.warn(
+          file,
+          rows.leftOut().get(0).line(),
+          "the totals at the end are left out: to keep them as data, state data.footer-rows: 0 (--footer-rows 0)");
+    }
+    return rows.leftOut().size();
+  }
+
+  /** Cut, or filled up with empty cells. */
+  static String[] fitted(String[] cells, int width) {
+    if (cells.length == width) {
+      return cells;
+    }
+    String[] fitted = Arrays.copyOf(cells, width);
+    Arrays.fill(fitted, Math.min(width, cells.length), width, "");
+    return fitted;
+  }
+
+  private static String misfit(RawRow row, int names, int width) {
+    String remedy = "put quotes around a text that holds the delimiter, or mend the row";
+    if (row.lastLine() > row.line()) {
+      remedy =
+          "a quote in it closes only in line "
+              + row.lastLine()
+              + ". Is it a stray quote? Else "
+              + remedy;
+    } else if (width == 1) {
+      remedy += ". If a title stands above the header, state data.header-line (--header-line)";
+    } else if (row.width() == 1) {
+      remedy += ". If it is a note below the table, state data.footer-rows (--footer-rows)";
+    }
+    return "the row has %s columns but the first row has %s: %s"
+        .formatted(row.width(), row.width() == width ? names : width, remedy);
+  }
+
+  private boolean quotesAreSound(Path file, RawRow row, List<String> names, CsvDialect dialect)
+      throws IOException {
+    int column =
+        row.lastLine() > row.line() && source.quotes() == null ? dialect.swallowingCell(row) : -1;
+    if (column < 0 || column >= names.size()) {
+      return true;
+    }
+    String message =
+        ("a quote in column %s closes only in line %d, and the lines up to there look like rows. If it is a stray"
+                + " quote, remove it, or state data.quotes: false (--quotes false). If they are one cell, state data.quotes: true")
+            .formatted(OneLine.of(names.get(column)), row.lastLine());
+    if ((row.lastLine() - row.line()) * (names.size() - 1) < TELLING_DELIMITERS) {
+      warnings.warn(file, row.line(), message);
+      return true;
+    }
+    bad.row(file, row.line(), message);
+    return false;
+  }
+
+  void requireColumns(int count) throws BadTextException {
+    if (count > limits.maxColumns()) {
+      throw new BadTextException(
+          "has " + count + " columns but the bound is " + limits.maxColumns() + ": export fewer");
+    }
+  }
+}

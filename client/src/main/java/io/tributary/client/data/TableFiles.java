@@ -1,0 +1,154 @@
+package io.tributary.client.data;
+
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.common.config.UserErrorException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Reads all files of a source, or its query, as one table with the columns of the first file. For
+ * one reading.
+ */
+final class TableFiles {
+  private final DataSource source;
+  private final DataLimits limits;
+  private final DataProblems warnings;
+  private final RowReader reader;
+  private List<String> first;
+  private Rows.Sink<String[]> sink;
+  private IntPredicate storesNumber;
+
+  TableFiles(DataSource stated, DataLimits limits) {
+    this.source = stated.completed();
+    this.limits = limits;
+    this.warnings = new DataProblems(limits.maxProblems());
+    this.reader =
+        new RowReader(
+            source,
+            limits,
+            warnings,
+            (file, line, problem) -> {
+              throw Rows.failed(file + " line " + line + ": " + problem, null);
+            });
+    this.storesNumber = column -> false;
+  }
+
+  /** See {@link Rows#ofTable}. */
+  void read(Rows.Header header) {
+    if (source.database() != null) {
+      source.database().read(source.location(), limits, header);
+      return;
+    }
+    if (!TextColumns.hasRows(source.format())) {
+      throw UserErrorException.usage(
+          source.path()
+              + " is not read as a table: name a file that ends in .csv, .tsv, .jsonl, .xlsx or .parquet,"
+              + " or state its format (csv or json-lines)");
+    }
+    List<Path> files = DataFiles.at(source.location(), limits);
+    Path file = null;
+    try {
+      Set<String> keys = new LinkedHashSet<>(); // an object may leave a key out
+      for (int i = 0; source.format() == DataFormat.JSON_LINES && i < files.size(); i++) {
+        file = files.get(i);
+        reader.objects(
+            file,
+            (in, line, values) -> {
+              keys.addAll(values.keySet());
+              reader.requireColumns(keys.size());
+            });
+      }
+      for (Path next : files) {
+        file = next;
+        if (source.format() == DataFormat.CSV) {
+          reader.cells(file, names -> joined(names, header));
+        } else {
+          objects(file, joined(List.copyOf(keys), header));
+        }
+      }
+    } catch (BadTextException e) {
+      throw Rows.failed(file + " " + e.getMessage(), e);
+    } catch (IOException e) {
+      throw DataFiles.unreadable(file, e);
+    } finally {
+      sink = null; // the layouts outlive what took the rows
+    }
+  }
+
+  private void objects(Path file, Rows.Sink<String[]> into) throws IOException {
+    BitSet numbers = new BitSet();
+    storesNumber = numbers::get;
+    reader.objects(
+        file,
+        (in, line, values) -> {
+          String[] cells = new String[first.size()];
+          for (int c = 0; c < cells.length; c++) {
+            JsonRows.Value value = values.get(first.get(c));
+            cells[c] = value == null ? "" : value.cell();
+            numbers.set(c, value != null && value.kind().isNumeric());
+          }
+          if (!Stream.of(cells).allMatch(String::isBlank)) {
+            into.row(in, line, cells);
+          }
+        });
+  }
+
+  private Rows.Sink<String[]> joined(List<String> names, Rows.Header header) throws IOException {
+    if (first == null) {
+      first = names;
+      sink = header.columns(names);
+    }
+    if (names.equals(first)) {
+      storesNumber = reader::storesNumber;
+      return sink;
+    }
+    Vocabulary here = Vocabulary.ofNames(names);
+    int[] order =
+        first.stream()
+            .mapToInt(
+                name ->
+                    here.indexOf(name) == Vocabulary.AMBIGUOUS
+                        ? names.indexOf(name)
+                        : here.indexOf(name))
+            .toArray();
+    if (IntStream.range(0, order.length).anyMatch(c -> order[c] < 0 && !first.get(c).isEmpty())) {
+      throw new BadTextException(
+          "has the columns %s but the first file has %s: give all files the same"
+              .formatted(Rows.shown(names), Rows.shown(first)));
+    }
+    storesNumber = column -> order[column] >= 0 && reader.storesNumber(order[column]);
+    return (file, line, cells) ->
+        sink.row(
+            file,
+            line,
+            IntStream.of(order).mapToObj(at -> at < 0 ? "" : cells[at]).toArray(String[]::new));
+  }
+
+  /**
+   * Whether the file stores this cell of the current row as a number, which no style applies to.
+   */
+  boolean storesNumber(int column) {
+    return storesNumber.test(column);
+  }
+
+  List<FileLayout> layouts() {
+    return reader.layouts();
+  }
+
+  /** Of a file that was read to its end. */
+  boolean isCommaSeparated(Path file) {
+    String delimiter = reader.layout(file).delimiter();
+    return source.format() == DataFormat.JSON_LINES || ",".equals(delimiter);
+  }
+
+  List<DataProblem> warnings() {
+    return warnings.kept();
+  }
+}

@@ -1,0 +1,98 @@
+package io.tributary.client.data;
+
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Words;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Gives the rows of a file without its footer: a stated number of rows, or else the totals at its
+ * end.
+ */
+final class TableFooter implements RawRow.Source {
+  private static final String SUMS =
+      "(grand |sub|sub-)?tota(l|ls|le|al|ux)|sums?|summe|somme|suma|(ins)?gesamt(summe|ergebnis)?";
+  private static final String REST = " ?(\\(.*\\))?:?";
+  private static final Pattern SUM = Pattern.compile("(?i)(" + SUMS + ")" + REST);
+  private static final Pattern SUMMARY =
+      Pattern.compile(
+          "(?i)(" + SUMS + "|mean|average|median|mittelwert|moyenne|sd|min|max|count)" + REST);
+  private static final int MAX_CAPTION_CHARS = 40;
+
+  private final RawRow.Source rows;
+  private final Integer stated;
+  private final Matcher summary = SUMMARY.matcher("");
+  private final Deque<RawRow> held = new ArrayDeque<>();
+  private final Set<String> captions = new HashSet<>();
+  private int released; // of the held rows, from the first on
+  private long count;
+  private boolean ended;
+
+  /** With null for a footer that is to be detected. */
+  TableFooter(RawRow.Source rows, Integer stated) {
+    this.rows = rows;
+    this.stated = stated;
+  }
+
+  @Override
+  public RawRow next() throws IOException {
+    while (released == 0 && !ended) {
+      RawRow row = rows.next();
+      if (row == null) {
+        ended = true;
+        boolean footer =
+            stated != null
+                || (count > held.size() + 1L
+                    && held.stream().anyMatch(each -> SUM.matcher(caption(each)).matches()));
+        released = footer ? 0 : held.size();
+      } else {
+        count++;
+        held.add(row);
+        if (row.fault() != null || (stated == null && !isSummary(row))) {
+          released = held.size();
+        } else if (stated != null) {
+          released = Math.max(0, held.size() - stated);
+        }
+      }
+    }
+    if (released == 0) {
+      return null;
+    }
+    released--;
+    return held.remove();
+  }
+
+  /** A caption and numbers. A caption that comes twice is a value, as in "total" and "partial". */
+  private boolean isSummary(RawRow row) {
+    String caption = caption(row);
+    return caption.length() <= MAX_CAPTION_CHARS
+        && Character.isLetter(caption.charAt(0))
+        && summary.reset(caption).matches()
+        && captions.add(summary.group(1).toLowerCase(Locale.ROOT))
+        && row.filled().count() > 1
+        && row.filled()
+            .skip(1)
+            .allMatch(
+                cell -> Numeral.of(cell).isNumber() || Words.isMissing(cell) || cell.equals("-"));
+  }
+
+  private static String caption(RawRow row) {
+    int at = 0;
+    while (row.cells()[at].isBlank()) {
+      at++;
+    }
+    return row.cells()[at].strip();
+  }
+
+  /** The rows that were left out, once all others are read. */
+  List<RawRow> leftOut() {
+    return List.copyOf(held);
+  }
+}
