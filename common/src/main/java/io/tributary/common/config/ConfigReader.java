@@ -52,7 +52,7 @@ import org.yaml.snakeyaml.LoaderOptions;
  */
 public final class ConfigReader {
   /** Most bytes of one configuration; real ones have a few hundred. */
-  public static final int MAX_CONFIG_BYTES = 256 * 1024;
+  public static final int MAX_CONFIG_BYTES = 480 * 1024;
 
   /** Keys of each record; a site reads a job with every offer. As many as there are records. */
   private static final Map<JavaType, Map<String, JavaType>> KEYS = new ConcurrentHashMap<>();

@@ -26,7 +26,7 @@ public record TableConfig(
   public static final List<String> PRESETS =
       List.of("logistic-regression", "linear-regression", "mlp", "cnn");
 
-  private static final int MAX_FEATURES = 999;
+  private static final int MAX_FEATURES = 10_000;
   private static final int MAX_LAYERS = 64;
   private static final int MAX_WIDTH = 4_096;
 
