@@ -5,6 +5,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -12,7 +13,9 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.examples.SplitExamples;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * What a job makes of a site's data, for the site's own eyes: it names labels.
@@ -56,8 +59,13 @@ public record DataForJob(
     List<String> missing = List.of();
     Map<String, Integer> unknown = Map.of();
     if (job.objective() == Objective.CLASSIFICATION && texts != null) {
-      Map<String, Integer> here = texts.textsByLabel();
-      missing = job.data().classes().stream().filter(name -> !here.containsKey(name)).toList();
+      Vocabulary classes = Vocabulary.ofValues(job.data().classes());
+      Set<Integer> here =
+          texts.textsByLabel().keySet().stream().map(classes::indexOf).collect(Collectors.toSet());
+      missing =
+          job.data().classes().stream()
+              .filter(name -> !here.contains(classes.indexOf(name)))
+              .toList();
       unknown = new TreeMap<>(texts.labelsBeside(job.data().classes()));
     }
     try {

@@ -1,11 +1,14 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.NumericSource;
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.data.TextEncoding;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.NetworkTrainer;
@@ -28,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -150,7 +154,7 @@ public sealed interface SimulatedData
     /** The rows of each value of the site column, or of each file. */
     public SortedMap<String, List<Integer>> naturalSites() {
       IntFunction<String> site =
-          row -> table.file(row).getFileName().toString().replaceFirst("\\.[^.]*$", "");
+          row -> table.file(row).getFileName().toString().replaceFirst("(?i)\\.[^.]*(\\.gz)?$", "");
       if (siteColumn != null) {
         int column = table.column(siteColumn, "--site-column");
         Table.Column values = table.columns().get(column);
@@ -164,7 +168,15 @@ public sealed interface SimulatedData
                           ? values.gaps() + " gaps"
                           : "thousands of different values"));
         }
-        site = table.texts(column);
+        List<String> names = List.copyOf(values.values().keySet());
+        Map<String, String> usual = new HashMap<>();
+        Vocabulary known = Vocabulary.ofValues(names);
+        values
+            .spellings()
+            .keySet()
+            .forEach(name -> usual.put(name, names.get(known.indexOf(name))));
+        IntFunction<String> spelled = table.texts(column);
+        site = row -> usual.get(spelled.apply(row));
       }
       return grouped(IntStream.range(0, table.rows()), site);
     }
@@ -221,7 +233,7 @@ public sealed interface SimulatedData
         }
         float[] values = new float[job.data().features().size() + 1];
         reading.problems().stream()
-            .map(warning -> OneLine.of(warning.toString()))
+            .map(warning -> OneLine.of(warning.toString(), Integer.MAX_VALUE))
             .filter(WARNED.computeIfAbsent(table, any -> ConcurrentHashMap.newKeySet())::add)
             .forEach(warning -> LoggerFactory.getLogger(Simulation.class).warn("{}", warning));
         rows = IntStream.of(reading.usable());
@@ -236,12 +248,11 @@ public sealed interface SimulatedData
         if (network == null && table.columns().get(column).numbers().getCount() == 0) {
           return List.copyOf(grouped(rows, words).values());
         }
-        List<String> names = job.data().classes();
+        Vocabulary names =
+            job.data().classes() == null ? null : Vocabulary.ofValues(job.data().classes());
         label =
             row ->
-                names == null
-                    ? table.number(words.apply(row))
-                    : (float) names.indexOf(words.apply(row));
+                names == null ? table.number(row, column) : (float) names.indexOf(words.apply(row));
       }
       List<List<Integer>> byLabel = List.copyOf(grouped(rows, label).values());
       if (job.data().classNames() != null) {
@@ -264,6 +275,16 @@ public sealed interface SimulatedData
                   ? table.source().column(label(job), true).name()
                   : label(job),
               "data.label.name"));
+    }
+
+    /** A stored run names the default encoding utf-8, and must still be recognised. */
+    private static DataSource asStored(DataSource source) {
+      return Kinds.with(
+          source.encoding() == TextEncoding.AUTO
+              ? Kinds.with(source, "encoding", TextEncoding.UTF_8)
+              : source,
+          "path",
+          ".");
     }
 
     /** The job's, or else the last column. */
@@ -310,8 +331,7 @@ public sealed interface SimulatedData
     @Override
     public String digest() throws IOException {
       StringBuilder all =
-          new StringBuilder(
-              siteColumn + ConfigReader.toYaml(Kinds.with(table.source(), "path", ".")));
+          new StringBuilder(siteColumn + ConfigReader.toYaml(asStored(table.source())));
       for (Path file : DataFiles.at(Path.of(table.source().path()))) {
         try (InputStream in = Files.newInputStream(file)) {
           all.append(file.getFileName()).append(Sha256.hex(in));
