@@ -5,6 +5,7 @@ import io.tributary.cli.job.JobDraft;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextCorpus;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
@@ -28,9 +29,12 @@ import picocli.CommandLine.Option;
       "  tributary job new --from patients.csv --label disease --out job.yaml"
     })
 final class JobNewCommand extends Verb {
+  private static final int SHOWN_REMARKS = 20;
+
   @Option(
       names = "--from",
-      description = "A CSV or JSON Lines file, a directory of them, or texts in folders by label.")
+      description =
+          "A CSV, Excel, Parquet or JSON Lines file, a directory of them, or texts in folders by label.")
   private Path from;
 
   @Option(
@@ -102,7 +106,16 @@ final class JobNewCommand extends Verb {
         "--label is missing: name the column to predict, or for texts their column by --text");
     String job;
     if (from != null) {
-      job = JobDraft.of(tables.read(from), label, name, sites == null ? 2 : sites);
+      job =
+          JobDraft.of(
+              tables.read(from),
+              label,
+              name,
+              sites == null ? 2 : sites,
+              warning -> {
+                LiveLine.finish();
+                err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
+              });
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -138,6 +151,11 @@ final class JobNewCommand extends Verb {
     LiveLine.finish();
     NewOutput.text(out, out(), text -> text.write(job));
     if (out != null) {
+      List<String> remarks = JobDraft.remarks(job);
+      remarks.stream().limit(SHOWN_REMARKS).forEach(out()::println);
+      if (remarks.size() > SHOWN_REMARKS) {
+        out().println("The draft has " + (remarks.size() - SHOWN_REMARKS) + " more such remarks.");
+      }
       out().println("Wrote " + out + ". Read it before you give it to anybody: " + reveals);
     }
     return 0;

@@ -5,11 +5,13 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Pictures;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.data.cells.Numeral;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
@@ -20,6 +22,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.page.CsvCells;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.TextClassifier;
@@ -79,7 +82,7 @@ final class PredictCommand extends Verb {
       names = "--data",
       required = true,
       description =
-          "A CSV or JSON Lines file, a query (with --config), a picture or a folder of them. It needs no label.")
+          "A CSV, Excel, Parquet or JSON Lines file, a query (with --config), a picture or a folder of them. It needs no label.")
   private Path data;
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -222,9 +225,7 @@ final class PredictCommand extends Verb {
             + " under finished/ in that site's home");
     int[] all = IntStream.range(0, table.rows()).toArray();
     TableReading reading = new TableReading(table, IntStream.of(all), features, null).understood();
-    reading
-        .problems()
-        .forEach(warning -> err().println("warning: " + OneLine.of(warning.toString())));
+    reading.problems().forEach(this::warn);
     ScaledRows scaled = reading.scaled(all, features);
     TableEngine engine = new TableEngine(config, weights);
     float[] row = new float[features.size()];
@@ -241,6 +242,10 @@ final class PredictCommand extends Verb {
           return new Answer(
               values, explain ? explanation(features, engine.explain(row, of)) : "", note);
         });
+  }
+
+  private void warn(DataProblem warning) {
+    err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
   }
 
   private static String explanation(List<Feature> features, double[] moved) {
@@ -266,6 +271,7 @@ final class PredictCommand extends Verb {
     List<String> names =
         text != null ? text : Objects.requireNonNullElse(table.source().text(), List.of("text"));
     List<Integer> columns = names.stream().map(name -> table.column(name, "--text")).toList();
+    table.decisions().warnings().forEach(this::warn);
     try (TextTokenizer tokenizer =
             BaseTokenizers.open(config, model.resolve(ModelDirectory.TOKENIZER_FILE));
         TextClassifier classifier = new TextClassifier(config, weights, tokenizer)) {
@@ -296,7 +302,7 @@ final class PredictCommand extends Verb {
                 same, data + " has changed while it was read: try again; a query needs ORDER BY");
     write(
         table.names(),
-        Boolean.TRUE.equals(table.source().decimalComma()),
+        table.decisions().decimalComma(),
         print -> {
           Rows.ofTable(
               table.source(),
@@ -353,9 +359,12 @@ final class PredictCommand extends Verb {
         });
   }
 
-  /** A file gets cells as they came; a terminal must not obey them. */
+  /** Neither a terminal nor a spreadsheet must obey a cell. Numbers stay as they came. */
   private Object[] printable(Stream<String> cells) {
-    return cells.map(cell -> out == null ? OneLine.ofEach(cell) : cell).toArray();
+    return cells
+        .map(cell -> out == null ? OneLine.ofEach(cell) : cell)
+        .map(cell -> Numeral.of(cell).isNumber() ? cell : CsvCells.text(cell))
+        .toArray();
   }
 
   private List<String> said(Answer answer) {

@@ -100,7 +100,8 @@ final class SimulateCommand extends Verb {
       List.of(
           ("--data --test --config --sites --site-column --partition --dropout --masks --seed --rounds"
                   + " --cohort --quorum --threads --workers --decimal-comma --encoding --resize"
-                  + " --initial-weights --kind --output --text --label")
+                  + " --initial-weights --kind --output --text --label"
+                  + " --decimal-point --delimiter --sheet --header-line --footer-rows --quotes --missing-values")
               .split(" ", -1));
 
   /** If a table is a query, these choose the query and the jar of its driver. */

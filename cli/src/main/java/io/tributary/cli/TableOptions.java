@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import picocli.CommandLine.Option;
 
 /** How a table is written that a command line names. */
@@ -31,8 +32,50 @@ final class TableOptions {
   private boolean decimalComma;
 
   @Option(
+      names = "--decimal-point",
+      description = "The table writes one and a half as 1.5. Default: detected for each column.")
+  private boolean decimalPoint;
+
+  @Option(
+      names = "--delimiter",
+      paramLabel = "CHAR",
+      description = "One character between the columns, or tab. Default: detected.")
+  private String delimiter;
+
+  @Option(
+      names = "--sheet",
+      paramLabel = "NAME",
+      description = "The sheet of a workbook. Default: the one that holds a table.")
+  private String sheet;
+
+  @Option(
+      names = "--header-line",
+      paramLabel = "N",
+      description = "The line with the names of the columns, from 1. Default: detected.")
+  private Integer headerLine;
+
+  @Option(
+      names = "--footer-rows",
+      paramLabel = "N",
+      description = "How many rows at the end are no data. Default: totals are detected.")
+  private Integer footerRows;
+
+  @Option(
+      names = "--quotes",
+      arity = "1",
+      paramLabel = "true|false",
+      description = "Whether quotes enclose cells. Default: true, with a check for stray ones.")
+  private Boolean quotes;
+
+  @Option(
+      names = "--missing-values",
+      paramLabel = "A,B",
+      description = "More markers of a missing value in every column, such as 999,-9.")
+  private String missingValues;
+
+  @Option(
       names = "--encoding",
-      description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: utf-8.")
+      description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: auto.")
   private TextEncoding encoding;
 
   @Option(
@@ -69,7 +112,9 @@ final class TableOptions {
       keys.remove("resize");
     }
     if (keys.get("format") != DataFormat.CSV) {
-      keys.keySet().removeAll(Set.of("delimiter", "header"));
+      keys.keySet()
+          .removeAll(
+              Set.of("delimiter", "header", "sheet", "header-line", "footer-rows", "quotes"));
     }
     if (resize != null) {
       Usage.require(
@@ -82,13 +127,13 @@ final class TableOptions {
               () -> new ImageSize(Integer.valueOf(sides[0]), Integer.valueOf(sides[1]), null)));
       keys.put("format", DataFormat.IMAGES);
     }
-    if (decimalComma) {
-      keys.put("decimal-comma", true);
+    Usage.require(
+        !decimalComma || !decimalPoint,
+        "--decimal-comma and --decimal-point contradict each other: give one");
+    if (decimalComma || decimalPoint) {
+      keys.put("decimal-comma", decimalComma);
     }
-    if (encoding != null) {
-      keys.put("encoding", encoding);
-    }
-    return Usage.checked(() -> Kinds.create(DataSource.class, keys));
+    return withLayout(keys);
   }
 
   /** Texts, with these columns in place of those of the site's file; either may be null. */
@@ -102,15 +147,26 @@ final class TableOptions {
     if (label != null) {
       keys.put("label", label);
     }
-    if (encoding != null) {
-      keys.put("encoding", encoding);
-    }
+    return withLayout(keys);
+  }
+
+  private DataSource withLayout(Map<String, Object> keys) {
+    BiConsumer<String, Object> option =
+        (key, value) -> keys.compute(key, (same, ofSite) -> value == null ? ofSite : value);
+    option.accept("encoding", encoding);
+    option.accept("delimiter", delimiter);
+    option.accept("sheet", sheet);
+    option.accept("header-line", headerLine);
+    option.accept("footer-rows", footerRows);
+    option.accept("quotes", quotes);
+    option.accept(
+        "missing-values", missingValues == null ? null : List.of(missingValues.split(" *, *", -1)));
     return Usage.checked(() -> Kinds.create(DataSource.class, keys));
   }
 
   /** Whether an option is stated that only numbers or pictures have a use for. */
   boolean excludesTexts() {
-    return decimalComma || resize != null;
+    return decimalComma || decimalPoint || resize != null;
   }
 
   Table read(Path path) {

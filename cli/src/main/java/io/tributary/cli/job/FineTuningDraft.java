@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
@@ -13,8 +14,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /** Writes a first job that fine-tunes a pretrained classifier on labelled texts. It asks no hub. */
@@ -43,13 +44,16 @@ public final class FineTuningDraft {
     if (model != null && model.isBlank()) {
       throw usage("--model is empty: name a model, such as " + DEFAULT_MODEL);
     }
-    List<String> classes = classes(corpus, from);
-    Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    List<String> twice = classes.stream().filter(label -> !seen.add(label)).toList();
+    Map<String, Long> labels = labels(corpus);
+    List<String> classes = classes(labels, from);
+    List<String> twice =
+        labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
     String file = String.valueOf(from.toAbsolutePath().normalize().getFileName());
     String jobName =
         Word.yaml(
-            name != null ? name : JobDraft.nameOf(file.replaceFirst("\\.[^.]*$", ""), "texts"));
+            name != null
+                ? name
+                : JobDraft.nameOf(file.replaceFirst("(?i)\\.[^.]*(\\.gz)?$", ""), "texts"));
     requireValid(jobName, classes, sites == null ? 2 : sites);
     return """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
@@ -63,7 +67,7 @@ public final class FineTuningDraft {
                 jobName, modelName(model == null ? DEFAULT_MODEL : model), JobDraft.words(classes))
         + (twice.isEmpty()
             ? ""
-            : "# WARNING: also there in another case, perhaps by mistake: "
+            : "# WARNING: taken as the same classes in another case or spelling: "
                 + OneLine.of(twice.toString())
                 + "\n")
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
@@ -73,13 +77,21 @@ public final class FineTuningDraft {
     return model.matches("[\\w.-]*/[\\w./-]+") ? model : Word.yaml(model);
   }
 
-  private static List<String> classes(TextCorpus corpus, Path from) {
-    Set<String> labels = new TreeSet<>();
-    int count = 0;
+  /** How many texts have each spelling of a label. */
+  private static Map<String, Long> labels(TextCorpus corpus) {
+    Map<String, Long> labels = new TreeMap<>();
     for (TextDataset texts : corpus.readLabelled(null, null, List.of()).values()) {
-      IntStream.range(0, texts.textCount()).mapToObj(texts::label).forEach(labels::add);
-      count += texts.textCount();
+      IntStream.range(0, texts.textCount())
+          .mapToObj(texts::label)
+          .filter(label -> !Words.isMissing(label))
+          .forEach(label -> labels.merge(Words.key(label), 1L, Long::sum));
     }
+    return labels;
+  }
+
+  private static List<String> classes(Map<String, Long> spellings, Path from) {
+    List<String> labels = JobDraft.values(spellings);
+    long count = spellings.values().stream().mapToLong(texts -> texts).sum();
     if (labels.size() < 2 || labels.size() > Math.max(2, count / TEXTS_A_CLASS)) {
       throw usage(
           "%s has %d different labels on %d texts, but a classifier needs 2 classes or more, with %d texts each on average: name another --label, or give more texts"

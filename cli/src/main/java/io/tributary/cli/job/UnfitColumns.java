@@ -1,0 +1,123 @@
+package io.tributary.cli.job;
+
+import io.tributary.client.data.TableExamples;
+import java.util.DoubleSummaryStatistics;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Tells identifiers, dates and free text from the inputs of a model, by a column's name and by what
+ * it holds.
+ */
+final class UnfitColumns {
+  private static final String NUMBER = "(no|nr|num|number|nummer|code|key|id|#)";
+  private static final String SUBJECT =
+      "(pat|patient|patienten|subj|usubj|subject|participant|person|record|case|fall|chart|account|accession|encounter|sample|customer|nhs|insurance|serial|row)";
+  private static final Pattern IDENTIFIER =
+      Pattern.compile(
+          "(.* )?(id|mrn|ssn|uuid|guid|identifier)|id .*|(.* )?"
+              + SUBJECT
+              + " ?"
+              + NUMBER
+              + "|unnamed \\d+|zip( ?code)?|post(al)? ?code|plz|(first|last|full|sur|patient)? ?name");
+  private static final Pattern MAYBE_IDENTIFIER =
+      Pattern.compile("(.* )?(" + NUMBER + "|[pes]id|ref|phone|telephone)|index|idx|" + SUBJECT);
+  private static final Pattern DATE_NAME =
+      Pattern.compile(
+          "(.* )?(date|\\w*datum|fecha|dob|birth(date|day)|dt|datetime|timestamp|admitted|discharged|month)( .*)?|.* (at|on)");
+  private static final Pattern NOTE_NAME =
+      Pattern.compile("(.* )?(notes?|comments?|remarks?|free ?text)");
+  private static final String MONTH =
+      "(jan|feb|m[aä]r|apr|ma[yi]|jun|jul|aug|sep|o[ck]t|nov|de[cz])[a-z]{0,6}\\.?";
+  private static final Pattern DATE =
+      Pattern.compile(
+          "(?i)(\\d{4}[-./]\\d\\d?[-./]\\d\\d?|\\d\\d?[-./]\\d\\d?[-./](\\d\\d){1,2}|(19|20)\\d\\d[-/][01]\\d|[01]?\\d/(19|20)\\d\\d"
+              + "|(\\d\\d?\\.?[- ]?)?"
+              + MONTH
+              + "[- ]?(\\d\\d?, )?\\d{2,4})([T :]\\d.*)?|\\d\\d:[0-5]\\d(:\\d\\d)?"
+              + "|(19|20)\\d\\d(0[1-9]|1[0-2])[0-3]\\d(\\d{4}|\\d{6}|\\.0)?|[0-3]?\\d[0-3]\\d(19|20)\\d\\d");
+  private static final Pattern WITH_UNIT =
+      Pattern.compile("\\p{Sc} ?-?\\d[\\d.,]*|-?\\d[\\d.,]*\\h?[%°\\p{Sc}\\p{L}][\\p{L}/]{0,6}");
+  private static final Pattern ZERO_PADDED = Pattern.compile("0\\d{3,}");
+  private static final Pattern CAMEL_HUMP = Pattern.compile("(?<=\\p{Ll})(?=\\p{Lu})|(?=#)");
+  private static final int SENTENCE_WORDS = 8;
+
+  // The years 2000 to 2036, as a spreadsheet counts days.
+  private static final int FIRST_SERIAL_DAY = 36_526;
+  private static final int LAST_SERIAL_DAY = 50_000;
+
+  private UnfitColumns() {}
+
+  /** Why a column is no input; empty if it is one. */
+  static Optional<String> reason(ColumnProfile column) {
+    String name =
+        CAMEL_HUMP
+            .matcher(column.name())
+            .replaceAll(" ")
+            .toLowerCase(Locale.ROOT)
+            .replaceAll("[^\\p{L}\\p{N}#]+", " ")
+            .strip();
+    if (!column.isNumber() && column.column().complete() && column.values().size() < 2) {
+      return Optional.of(column.values().isEmpty() ? "it is empty" : "the same in every row");
+    }
+    if (column.mostly(DATE.asMatchPredicate()) || (column.isNumber() && countsDays(column, name))) {
+      return Optional.of("dates or times: derive an age or a duration from them");
+    }
+    if (IDENTIFIER.matcher(name).matches() || (column.isNumber() && numbersRecords(column, name))) {
+      return Optional.of("it seems to be an identifier, or to number the rows");
+    }
+    if (column.isNumber()) {
+      return Optional.empty();
+    }
+    if (!column.isCategory()) {
+      return Optional.of(
+          column.mostly(WITH_UNIT.asMatchPredicate())
+              ? "numbers with a unit: save them without it"
+              : "free text, names or identifiers: too many different values for a category");
+    }
+    int words = NOTE_NAME.matcher(name).matches() ? 2 : SENTENCE_WORDS;
+    return column.mostly(value -> value.split(" ", -1).length >= words)
+        ? Optional.of("free text")
+        : Optional.empty();
+  }
+
+  private static boolean countsDays(ColumnProfile column, String name) {
+    DoubleSummaryStatistics amounts = column.amounts();
+    return (DATE_NAME.matcher(name).matches()
+            && !name.contains("per month")
+            && amounts.getAverage() >= 10_000)
+        || (column.isWhole()
+            && amounts.getMin() >= FIRST_SERIAL_DAY
+            && amounts.getMax() <= LAST_SERIAL_DAY
+            && !isRounded(column));
+  }
+
+  private static boolean isRounded(ColumnProfile column) {
+    return column.numbers().allMatch(number -> number % 10 == 0);
+  }
+
+  private static boolean numbersRecords(ColumnProfile column, String name) {
+    if (!column.isWhole()) {
+      return false;
+    }
+    DoubleSummaryStatistics all = column.numbers().summaryStatistics();
+    double span = all.getMax() - all.getMin() + 1;
+    // A float does not tell long numbers apart.
+    boolean unique =
+        all.getCount() >= TableExamples.LEAST_ROWS
+            && (column.distinctNumbers() >= 0.95 * all.getCount() || all.getMin() > 1 << 24);
+    boolean counts =
+        column.distinctNumbers() == all.getCount()
+            && span <= (column.ascends() ? 3 : 1) * all.getCount();
+    boolean oneLength =
+        all.getMin() >= 100_000 && (int) Math.log10(all.getMin()) == (int) Math.log10(all.getMax());
+    return column.mostly(ZERO_PADDED.asMatchPredicate())
+        || (MAYBE_IDENTIFIER.matcher(name).matches() && (unique || all.getMin() >= 1_000))
+        || (unique
+            && (counts
+                || (oneLength
+                    && !isRounded(column)
+                    && (span < all.getMin() || all.getMin() >= 1e6))));
+  }
+}
