@@ -104,7 +104,9 @@ final class ColumnProfile {
   List<String> values() {
     if (values == null) {
       values =
-          !column().complete() && words() == 0 && distinct <= MAX_VALUES
+          (!column().complete() || sorted.length < column().numbers().getCount())
+                  && words() == 0
+                  && distinct <= MAX_VALUES
               ? numbers().distinct().mapToObj(Word::of).sorted().toList()
               : JobDraft.values(column().spellings());
     }

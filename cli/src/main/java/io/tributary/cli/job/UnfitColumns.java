@@ -25,11 +25,11 @@ final class UnfitColumns {
       Pattern.compile("(.* )?(" + NUMBER + "|[pes]id|ref|phone|telephone)|index|idx|" + SUBJECT);
   private static final Pattern DATE_NAME =
       Pattern.compile(
-          "(.* )?(date|\\w*datum|fecha|dob|birth(date|day)|dt|datetime|timestamp|admitted|discharged|month)( .*)?|.* (at|on)");
+          "(.* )?(date|\\w*datum|fecha|dob|birth(date|day)|dt|datetime|timestamp|admitted|discharged)( .*)?|.* (at|on)");
   private static final Pattern NOTE_NAME =
       Pattern.compile("(.* )?(notes?|comments?|remarks?|free ?text)");
   private static final String MONTH =
-      "(jan|feb|m[aä]r|apr|ma[yi]|jun|jul|aug|sep|o[ck]t|nov|de[cz])[a-z]{0,6}\\.?";
+      "(jan|feb|m[aä]r|apr|ma[yi]|jun|jul|aug|sep|o[ck]t|nov|de[cz])(r?uary?|ch|z|il|e|y|i|ust|t|t?ember|ober)?\\.?";
   private static final Pattern DATE =
       Pattern.compile(
           "(?i)(\\d{4}[-./]\\d\\d?[-./]\\d\\d?|\\d\\d?[-./]\\d\\d?[-./](\\d\\d){1,2}|(19|20)\\d\\d[-/][01]\\d|[01]?\\d/(19|20)\\d\\d"
@@ -84,9 +84,7 @@ final class UnfitColumns {
 
   private static boolean countsDays(ColumnProfile column, String name) {
     DoubleSummaryStatistics amounts = column.amounts();
-    return (DATE_NAME.matcher(name).matches()
-            && !name.contains("per month")
-            && amounts.getAverage() >= 10_000)
+    return (DATE_NAME.matcher(name).matches() && amounts.getAverage() >= 10_000)
         || (column.isWhole()
             && amounts.getMin() >= FIRST_SERIAL_DAY
             && amounts.getMax() <= LAST_SERIAL_DAY

@@ -86,7 +86,7 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
     try (CsvRows rows = new CsvRows(new StringReader(text), this, SAMPLED_CHARS)) {
       TableHead head = new TableHead(rows, source, true);
       if (head.isEmpty()) {
-        return new Trial(this, Fit.NONE, 0);
+        return new Trial(this, Fit.NONE, rows.isTooLong() ? Integer.MAX_VALUE : 0);
       }
       RawRow first = head.first();
       if (!spaced
@@ -99,7 +99,7 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
       Fit fit = Fit.NONE;
       if (head.namesTheTexts()) {
         fit = Fit.NAMES_THE_TEXTS;
-      } else if (first.width() > 1 && head.usualWidth() == head.rowWidth()) {
+      } else if (first.width() > 1 && !head.breaksEarly() && head.usualWidth() == head.rowWidth()) {
         fit = head.isRectangle() ? Fit.ALL_ROWS : Fit.MOST_ROWS;
       }
       return new Trial(this, fit, first.width());

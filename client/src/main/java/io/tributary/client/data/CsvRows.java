@@ -25,7 +25,7 @@ final class CsvRows implements RawRow.Source, Closeable {
   /** Reads from the dialect's first line on. The caller closes {@code in} if this fails. */
   CsvRows(Reader in, CsvDialect dialect, int maxRowChars) throws IOException {
     skipped = dialect.firstLine() - 1;
-    limit = new RowLimit(below(in, skipped), maxRowChars);
+    limit = new RowLimit(below(in, skipped), maxRowChars, dialect.delimiter());
     parser =
         CSVFormat.RFC4180
             .builder()
@@ -78,6 +78,11 @@ final class CsvRows implements RawRow.Source, Closeable {
       }
     }
     return null;
+  }
+
+  /** Whether a row beyond the limits has ended the file. */
+  boolean isTooLong() {
+    return limit.exceeded();
   }
 
   private String fault(IOException cause) throws IOException {

@@ -12,22 +12,32 @@ final class RowLimit extends FilterReader {
   /** A parser reads ahead, so that a row seems that much longer at most. */
   private static final int READ_AHEAD = 64 * 1024;
 
+  /**
+   * A cell takes far more heap than its characters. Beyond the columns, this leaves room for the
+   * commas of a long text.
+   */
+  private static final int MAX_DELIMITERS = 3 * DataLimits.MAX_COLUMNS;
+
   private final int maxRowChars;
+  private final char delimiter;
+  private int delimiters;
   private long sinceRow;
 
-  RowLimit(Reader in, int maxRowChars) {
+  RowLimit(Reader in, int maxRowChars, char delimiter) {
     super(in);
+    this.delimiter = delimiter;
     this.maxRowChars = maxRowChars;
   }
 
   /** A row has ended. */
   void nextRow() {
     sinceRow = 0;
+    delimiters = 0;
   }
 
   /** Whether it was this that ended the file. */
   boolean exceeded() {
-    return sinceRow > maxRowChars + (long) READ_AHEAD;
+    return sinceRow > maxRowChars + (long) READ_AHEAD || delimiters > MAX_DELIMITERS;
   }
 
   @Override
@@ -40,6 +50,14 @@ final class RowLimit extends FilterReader {
   public int read(char[] target, int offset, int length) throws IOException {
     int count = super.read(target, offset, length);
     sinceRow += Math.max(0, count);
+    for (int i = 0; sinceRow > READ_AHEAD && i < count; i++) {
+      delimiters += target[offset + i] == delimiter ? 1 : 0;
+    }
+    if (delimiters > MAX_DELIMITERS) {
+      throw new BadTextException(
+          "the row has more than %d delimiters, and the bound is %d columns: is a quote not closed?"
+              .formatted(MAX_DELIMITERS, DataLimits.MAX_COLUMNS));
+    }
     if (exceeded()) {
       throw new BadTextException(
           "the row is longer than " + maxRowChars + " characters: is a quote not closed?");

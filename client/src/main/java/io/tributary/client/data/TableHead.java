@@ -142,6 +142,11 @@ final class TableHead implements RawRow.Source {
     return spare ? width + 1 : width;
   }
 
+  /** Whether quotes stop fitting within a few rows, as they do with a wrong delimiter. */
+  boolean breaksEarly() {
+    return fault != null && sample.size() < SAMPLED_ROWS / 10;
+  }
+
   boolean isRectangle() {
     return sample.stream().allMatch(row -> row.width() == first().width());
   }

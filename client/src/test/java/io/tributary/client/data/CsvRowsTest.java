@@ -123,8 +123,8 @@ final class CsvRowsTest {
         .satisfiesExactly(
             problem -> assertThat(problem).startsWith("4 the row has 1 columns but the first"),
             problem -> assertThat(problem).startsWith("5 the row has 3 columns"),
-            problem -> assertThat(problem).startsWith("6 the label is empty"),
-            problem -> assertThat(problem).startsWith("7 the text holds a NUL character"));
+            problem -> assertThat(problem).startsWith("7 the text holds a NUL character"),
+            problem -> assertThat(problem).isEqualTo("texts without a label are left out: 1"));
     assertThat(reading.usable()).isFalse();
     assertThatThrownBy(reading::sound)
         .isInstanceOf(UserErrorException.class)

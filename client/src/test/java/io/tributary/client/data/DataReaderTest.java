@@ -72,7 +72,8 @@ final class DataReaderTest {
     Path latin = write(directory.resolve("a.txt"), new byte[] {'a', (byte) 0xE9, 'b'});
     Path binary = write(directory.resolve("b.txt"), "x\0y");
     write(directory.resolve("c.txt"), "fine");
-    DataReading reading = read(folders(directory, null, null));
+
+    DataReading reading = read(folders(directory, null, TextEncoding.UTF_8));
 
     assertThat(texts(reading)).containsExactly("fine");
     assertThat(reading.problems()).hasSize(2);

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -127,5 +128,14 @@ class SiteStatisticsTest {
             .collect(Collectors.joining());
     assertThat(answer(ages + "p,1234567\n", "x", null, false).columns().get(0).deviation())
         .isBetween(10.0, 15.0);
+  }
+
+  @Test
+  void anotherSpellingOfAColumnGetsNoSecondAnswer() throws IOException {
+    String rows = "p,Yes\n".repeat(8) + "p,YES\n".repeat(8) + "p,no\n".repeat(20);
+    assertThat(answer(rows, "{name: X, values: [yes, No]}", null, true).columns().get(0).cells())
+        .isEqualTo(Map.of("yes", 16L, "No", 20L));
+    assertThatThrownBy(() -> answer(rows + "p,no\n", "{name: x, values: [yes, no]}", null, true))
+        .hasMessageContaining("no second answer");
   }
 }

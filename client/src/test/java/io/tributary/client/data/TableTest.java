@@ -153,18 +153,18 @@ class TableTest {
   void theSiteLearnsFileLineAndRemedyAndTheCoordinatorNoWordOfIt() throws IOException {
     TableExamples bad =
         examples(
-            "wieght,pain,disease\n" + rows(0, 20) + "1,Yes,0\n" + "1,no,secret\n".repeat(12), "");
+            "wieght,pain,disease\n" + rows(0, 20) + "1,Yess,0\n" + "1,no,secret\n".repeat(12), "");
     assertThat(bad.reading().problems().toString())
         .contains(
             "did you mean wieght?",
-            "t.csv line 22: pain has \"Yes\"",
+            "t.csv line 22: pain has \"Yess\"",
             "line 23: disease has \"secret\"",
             "data.columns.disease.values");
     assertThat(bad.reading().proposals())
-        .contains("weight: {name: wieght}", "pain: {name: pain, values: {Yes: yes}}");
+        .contains("weight: {name: wieght}", "pain: {name: pain, values: {Yess: yes}}");
     assertThat(bad.check().missingColumns()).containsExactly("weight");
     assertThat(bad.check().unknownValues()).isEqualTo(Map.of("pain", 0L, "disease", 12L));
-    assertThat(bad.check().toString()).doesNotContain("wieght", "Yes", "secret", "t.csv");
+    assertThat(bad.check().toString()).doesNotContain("wieght", "Yess", "secret", "t.csv");
   }
 
   @Test

@@ -98,6 +98,8 @@ final class TextDatasetTest {
     write("good.txt", "good");
     byte[] latin1 = new byte[20_000];
     Arrays.fill(latin1, (byte) 'a');
+    latin1[0] = (byte) 0xC3; // a sound character of UTF-8
+    latin1[1] = (byte) 0xA9;
     latin1[16_385] = (byte) 0xE9;
     Path bad = write("latin1.txt", latin1);
 

@@ -321,4 +321,13 @@ class PrivateRecordsTest {
       }
     }
   }
+
+  @Test
+  void noRowDecidesTheNumberFormatOrTheFooterOfOthers() throws IOException {
+    JobSpec job = job(LOGISTIC);
+    assertThat(clipped(job, data(job, "X;c;y\n1.234;V;b\n987,5;u;a\n650,5;u;a\n", ""), 0))
+        .isEqualTo(clipped(job, data(job, "x,c,y\n1.234,v,b\n", ""), 0));
+    assertThat(data(job, "t,x,c,y\n" + "p,1,u,a\n".repeat(5) + "total,5,,\n", "").records().count())
+        .isEqualTo(6);
+  }
 }
