@@ -163,9 +163,9 @@ class AdminServerTest {
     assertThat(wrong.statusCode()).isEqualTo(400);
     assertThat(wrong.body())
         .contains("the submitted job line 2: rounds is 0 but must be 1", "\"kind\":\"usage\"");
-    HttpResponse<String> large = request("POST", "/v1/jobs", token(), "#".repeat(300 * 1024));
+    HttpResponse<String> large = request("POST", "/v1/jobs", token(), "#".repeat(500 * 1024));
     assertThat(large.statusCode()).isEqualTo(400);
-    assertThat(large.body()).contains("at most 262144 are read");
+    assertThat(large.body()).contains("at most 491520 are read");
     assertThat(desk.submitted).isEmpty();
   }
 

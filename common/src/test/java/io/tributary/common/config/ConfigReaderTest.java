@@ -169,7 +169,7 @@ class ConfigReaderTest {
     assertThatThrownBy(() -> read("a: &a [1,1]\nb: &b [*a,*a]\nc: [*b,*b]"))
         .isInstanceOf(UserErrorException.class);
     assertThatThrownBy(() -> read("#".repeat(ConfigReader.MAX_CONFIG_BYTES + 1)))
-        .hasMessageContaining("has more than the 262144 bytes that are read");
+        .hasMessageContaining("has more than the 491520 bytes that are read");
   }
 
   @Test
