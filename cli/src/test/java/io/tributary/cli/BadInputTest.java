@@ -241,7 +241,7 @@ class BadInputTest {
     Ran empty = run("client", "explain", "--config", config, "--job", job("", ""));
     assertThat(empty.exitCode()).isIn(1, 2);
     assertThat(empty.err()).contains("data").doesNotContain("\tat ");
-    Files.write(data.resolve("latin.txt"), new byte[] {'a', 'b', (byte) 0xe9, 'c'});
+    Files.write(data.resolve("latin.txt"), new byte[] {'a', 'b', (byte) 0x81, 'c'});
     Ran latin = run("client", "explain", "--config", config, "--job", job("", ""));
     assertThat(latin.exitCode()).isIn(1, 2);
     assertThat(latin.err()).contains("latin.txt").contains("2").doesNotContain("\tat ");

@@ -6,7 +6,7 @@ import java.io.Reader;
 
 /**
  * Lines of a file, none held beyond a bound: {@code BufferedReader} would hold a file without line
- * breaks whole. A line ends with a line feed; a carriage return before it is no part of it.
+ * breaks whole. A line ends with a line feed, a carriage return, or both.
  */
 final class BoundedLines implements Closeable {
   private static final int BUFFER = 8 * 1024;
@@ -18,6 +18,7 @@ final class BoundedLines implements Closeable {
   private int at;
   private int end;
   private boolean tooLong;
+  private boolean returned; // the last line ended with a carriage return
 
   BoundedLines(Reader in, int maxChars) {
     this.in = in;
@@ -30,18 +31,23 @@ final class BoundedLines implements Closeable {
     tooLong = false;
     boolean any = false;
     while (at < end || fill()) {
+      if (returned) {
+        returned = false;
+        at += buffer[at] == '\n' ? 1 : 0;
+        continue;
+      }
       any = true;
       int from = at;
-      while (at < end && buffer[at] != '\n') {
+      while (at < end && buffer[at] != '\n' && buffer[at] != '\r') {
         at++;
       }
       append(from, at);
       if (at < end) {
-        at++; // the line feed
-        return finished();
+        returned = buffer[at++] == '\r';
+        return line.toString();
       }
     }
-    return any ? finished() : null;
+    return any ? line.toString() : null;
   }
 
   /** Whether the last line was longer than the bound. */
@@ -59,12 +65,6 @@ final class BoundedLines implements Closeable {
     int kept = Math.min(to - from, maxChars - line.length());
     line.append(buffer, from, kept);
     tooLong |= kept < to - from;
-  }
-
-  private String finished() {
-    int length = line.length();
-    boolean returned = length > 0 && line.charAt(length - 1) == '\r';
-    return line.substring(0, returned ? length - 1 : length);
   }
 
   @Override

@@ -29,7 +29,9 @@ final class ColumnCells {
   private final NumberStyle stated; // null unless the site states one
   private final DateOrder dates; // likewise
   private final List<Spelling> spellings = new ArrayList<>();
-  private final Map<String, Spelling> byText = new HashMap<>();
+  // Sparse, since most cells of a numeric column are not in it, and an empty bucket says so
+  // fastest.
+  private final Map<String, Spelling> byText = new HashMap<>(16, 0.25f);
   private final DoubleSummaryStatistics numbers = new DoubleSummaryStatistics();
   private NumberStyle style;
   private NumberSurvey survey;

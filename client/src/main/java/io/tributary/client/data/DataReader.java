@@ -68,13 +68,7 @@ public final class DataReader {
     }
     TextDataset dataset = collector.dataset();
     if (dataset == null && !problems.anyUnreadable()) {
-      problems.unreadable(
-          null,
-          null,
-          collector.withoutLabel() == 0
-              ? nothingIn(source)
-              : "no text in %s has a label in %s: name the right column in data.label"
-                  .formatted(source.path(), source.label()));
+      problems.unreadable(null, null, nothingIn(source, collector));
     } else if (collector.withoutLabel() > 0) {
       problems.warn(
           source.location(), "texts without a label are left out: " + collector.withoutLabel());
@@ -121,7 +115,15 @@ public final class DataReader {
     collector.expect(total + Math.max(0, texts - 1)); // one newline between each two
   }
 
-  private static String nothingIn(DataSource source) {
+  private static String nothingIn(DataSource source, TextCollector collector) {
+    if (collector.withoutLabel() > 0) {
+      return "no text in %s has a label in %s: name the right column in data.label"
+          .formatted(source.path(), source.label());
+    }
+    if (source.text() != null && collector.rows() > 0) {
+      return "%s is empty in every row of %s: name the right column in data.text"
+          .formatted(Rows.shown(source.text()), source.path());
+    }
     return "data path "
         + source.path()
         + (Files.isDirectory(source.location()) ? " holds no text" : " is empty")

@@ -2,6 +2,9 @@ package io.tributary.client.data;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,6 +49,9 @@ final class EncodingDetector {
       if (evident.isPresent()) {
         return evident.get();
       }
+      if (isAscii(file, maxBytes)) {
+        return TextEncoding.UTF_8;
+      }
       EncodingDetector detector = new EncodingDetector();
       long total = 0;
       for (int count = bytes.length; count > 0 && detector.utf8Line == 0; count = in.read(bytes)) {
@@ -56,6 +62,19 @@ final class EncodingDetector {
         detector.scan(bytes, count);
       }
       return detector.verdict();
+    }
+  }
+
+  /** Most files are, and the JDK's decoder tells that many times faster than a scan by lines. */
+  private static boolean isAscii(Path file, long maxBytes) throws IOException {
+    try (Reader in =
+        new InputStreamReader(UnpackedBytes.of(file), StandardCharsets.US_ASCII.newDecoder())) {
+      if (in.skip(maxBytes) == maxBytes && in.read() >= 0) {
+        throw DecodingReader.tooLarge(maxBytes);
+      }
+      return true;
+    } catch (CharacterCodingException e) {
+      return false;
     }
   }
 

@@ -192,7 +192,9 @@ final class RowReader {
     } else if (width == 1) {
       remedy += ". If a title stands above the header, state data.header-line (--header-line)";
     } else if (row.width() == 1) {
-      remedy += ". If it is a note below the table, state data.footer-rows (--footer-rows)";
+      remedy +=
+          ". If \"%s\" is a note below the table, state data.footer-rows (--footer-rows)"
+              .formatted(Rows.shown(List.of(row.cells())));
     }
     return "the row has %s columns but the first row has %s: %s"
         .formatted(row.width(), row.width() == width ? names : width, remedy);

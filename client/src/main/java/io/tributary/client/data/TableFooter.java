@@ -9,26 +9,37 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Gives the rows of a file without its footer: a stated number of rows, or else the totals at its
  * end.
  */
 final class TableFooter implements RawRow.Source {
-  private static final String SUMS =
-      "(grand |sub|sub-)?tota(l|ls|le|al|ux)|sums?|summe|somme|suma|(ins)?gesamt(summe|ergebnis)?";
-  private static final String REST = " ?(\\(.*\\))?:?";
-  private static final Pattern SUM = Pattern.compile("(?i)(" + SUMS + ")" + REST);
-  private static final Pattern SUMMARY =
-      Pattern.compile(
-          "(?i)(" + SUMS + "|mean|average|median|mittelwert|moyenne|sd|min|max|count)" + REST);
-  private static final int MAX_CAPTION_CHARS = 40;
+  private static final Set<String> SUMS =
+      Set.of(
+          "total",
+          "totals",
+          "totale",
+          "totaal",
+          "totaux",
+          "grand total",
+          "subtotal",
+          "sum",
+          "sums",
+          "summe",
+          "somme",
+          "suma",
+          "gesamt",
+          "insgesamt",
+          "gesamtsumme",
+          "gesamtergebnis");
+  private static final Set<String> BESIDE_SUMS =
+      Set.of("mean", "average", "median", "mittelwert", "moyenne", "sd", "min", "max", "count");
+  private static final int MAX_CAPTION_CHARS = 16;
 
   private final RawRow.Source rows;
   private final Integer stated;
-  private final Matcher summary = SUMMARY.matcher("");
+
   private final Deque<RawRow> held = new ArrayDeque<>();
   private final Set<String> captions = new HashSet<>();
   private int released; // of the held rows, from the first on
@@ -50,7 +61,7 @@ final class TableFooter implements RawRow.Source {
         boolean footer =
             stated != null
                 || (count > held.size() + 1L
-                    && held.stream().anyMatch(each -> SUM.matcher(caption(each)).matches()));
+                    && held.stream().anyMatch(each -> SUMS.contains(caption(each))));
         released = footer ? 0 : held.size();
       } else {
         count++;
@@ -72,10 +83,9 @@ final class TableFooter implements RawRow.Source {
   /** A caption and numbers. A caption that comes twice is a value, as in "total" and "partial". */
   private boolean isSummary(RawRow row) {
     String caption = caption(row);
-    return caption.length() <= MAX_CAPTION_CHARS
-        && Character.isLetter(caption.charAt(0))
-        && summary.reset(caption).matches()
-        && captions.add(summary.group(1).toLowerCase(Locale.ROOT))
+    return !caption.isEmpty()
+        && (SUMS.contains(caption) || BESIDE_SUMS.contains(caption))
+        && captions.add(caption)
         && row.filled().count() > 1
         && row.filled()
             .skip(1)
@@ -83,12 +93,23 @@ final class TableFooter implements RawRow.Source {
                 cell -> Numeral.of(cell).isNumber() || Words.isMissing(cell) || cell.equals("-"));
   }
 
+  /**
+   * The first cell up to a colon or a bracket, in lower case, if that is a few letters; else empty.
+   */
   private static String caption(RawRow row) {
     int at = 0;
     while (row.cells()[at].isBlank()) {
       at++;
     }
-    return row.cells()[at].strip();
+    String cell = row.cells()[at];
+    int end = 0;
+    for (; end < cell.length() && cell.charAt(end) != ':' && cell.charAt(end) != '('; end++) {
+      if (end == MAX_CAPTION_CHARS
+          || (cell.charAt(end) != ' ' && !Character.isLetter(cell.charAt(end)))) {
+        return "";
+      }
+    }
+    return cell.substring(0, end).strip().toLowerCase(Locale.ROOT);
   }
 
   /** The rows that were left out, once all others are read. */

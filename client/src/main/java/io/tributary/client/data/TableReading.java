@@ -4,6 +4,7 @@ import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.Word;
@@ -213,7 +214,11 @@ public final class TableReading {
     }
 
     List<String> unknownWords() {
-      return unknownCells.values().stream().map(table.texts(column)::apply).toList();
+      Map<String, String> words = new LinkedHashMap<>();
+      unknownCells.values().stream()
+          .map(table.texts(column)::apply)
+          .forEach(word -> words.putIfAbsent(Words.valueKey(word), word));
+      return List.copyOf(words.values());
     }
 
     void addProblems(List<DataProblem> problems) {

@@ -8,6 +8,7 @@ import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -59,9 +60,12 @@ public final class TokenizedTexts {
    * each.
    */
   public SortedMap<String, Integer> labelsBeside(List<String> classes) {
-    SortedMap<String, Integer> others = textsByLabel();
     Vocabulary known = Vocabulary.ofValues(classes);
-    others.keySet().removeIf(label -> known.indexOf(label) >= 0 || Words.isMissing(label));
+    Map<String, Long> spellings = new TreeMap<>();
+    textsByLabel().forEach((label, count) -> spellings.put(label, (long) count));
+    spellings.keySet().removeIf(label -> known.indexOf(label) >= 0 || Words.isMissing(label));
+    SortedMap<String, Integer> others = new TreeMap<>();
+    Vocabulary.merged(spellings).forEach((label, count) -> others.put(label, count.intValue()));
     return others;
   }
 

@@ -30,9 +30,9 @@ final class BoundedLinesTest {
       StringBuilder text = new StringBuilder();
       for (int i = random.nextInt(6); i >= 0; i--) {
         // Some end exactly where the buffer does.
-        String line = "ab\r c".repeat(random.nextInt(4_000)) + ".";
+        String line = "ab c".repeat(random.nextInt(4_000)) + ".";
         expected.add(line);
-        text.append(line).append(random.nextInt(2) == 0 ? "\n" : "\r\n");
+        text.append(line).append(List.of("\n", "\r\n", "\r").get(random.nextInt(3)));
       }
       assertThat(lines(text.toString(), 100_000)).as("seed %d", seed).isEqualTo(expected);
       text.append("no end");

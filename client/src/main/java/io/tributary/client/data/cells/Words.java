@@ -32,6 +32,9 @@ public final class Words {
   }
 
   private static boolean isSpace(char c) {
+    if (c > ' ' && c < 0x80) {
+      return false;
+    }
     return Character.isWhitespace(c)
         || c == '\u00a0'
         || c == '\u202f'
