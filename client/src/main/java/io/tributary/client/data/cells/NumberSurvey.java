@@ -3,6 +3,8 @@ package io.tributary.client.data.cells;
 import io.tributary.client.data.cells.Numeral.Form;
 
 /** Counts the forms of the numbers in one column of one file, and finds its style from them. */
+@SuppressWarnings(
+    "EnumOrdinal") // a counter for each form, never stored; a map would box for each cell
 public final class NumberSurvey {
   private final int[] counts = new int[Form.values().length];
   private double largest; // of the unambiguous numbers
