@@ -15,7 +15,6 @@ import io.tributary.client.TableReport;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextColumns;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -47,14 +46,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -83,8 +80,6 @@ final class JoinCommand extends Verb {
 
   /** A home holds the model of a round, that of the next, and an update. */
   private static final int MODELS_ON_DISK = 3;
-
-  private static final long SYSTEMCTL_SECONDS = 30;
 
   @Parameters(
       paramLabel = "LINE|FILE",
@@ -119,13 +114,7 @@ final class JoinCommand extends Verb {
       description = "The column of the texts' labels.")
   private String label;
 
-  @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
-  private Boolean decimalComma;
-
-  @Option(
-      names = "--encoding",
-      description = "The data's encoding: ${COMPLETION-CANDIDATES}. Default: utf-8.")
-  private TextEncoding encoding;
+  @Mixin private LayoutOptions layout = new LayoutOptions();
 
   @Option(
       names = "--require-post-quantum",
@@ -270,7 +259,7 @@ final class JoinCommand extends Verb {
           "of site %s, until %s; the client renews it".formatted(site, Certificates.end(own)));
       explain(config, file);
       if (then.service) {
-        install(site, file);
+        SystemdUnit.install(site, file, out());
       }
     } catch (IOException e) {
       throw failed(
@@ -310,26 +299,20 @@ final class JoinCommand extends Verb {
                     route.host(), route.port(), proxy == null ? route.proxy() : proxy),
                 Kinds.with(SiteConfig.Tls.in(directory), "require-post-quantum", postQuantum),
                 directory.resolve("home").toString(),
-                withTextColumns(
-                    new DataSource(
-                        absolute(data),
-                        null,
-                        text,
-                        label,
-                        null,
-                        null,
-                        null,
-                        encoding,
-                        null,
-                        decimalComma,
-                        null,
-                        null,
-                        null)),
+                withTextColumns(source()),
                 null,
                 null,
                 new SiteTraining(null, threads),
                 null,
                 null));
+  }
+
+  private DataSource source() {
+    Map<String, Object> keys = layout.stated();
+    keys.put("path", absolute(data));
+    keys.put("text", text);
+    keys.put("label", label);
+    return Kinds.create(DataSource.class, keys);
   }
 
   private DataSource withTextColumns(DataSource stated) {
@@ -352,8 +335,11 @@ final class JoinCommand extends Verb {
     requireSame(file, "data.path", data == null ? null : absolute(data), kept.path());
     requireSame(file, "data.text", text, kept.text());
     requireSame(file, "data.label", label, kept.label());
-    requireSame(file, "data.encoding", encoding, kept.encoding());
-    requireSame(file, "data.decimal-comma", decimalComma, kept.decimalComma());
+    layout
+        .stated()
+        .forEach(
+            (key, value) ->
+                requireSame(file, "data." + key, value, Kinds.parameters(kept).get(key)));
     requireSame(file, "training.threads", threads, config.training().threads());
     requireSame(file, "coordinator.proxy", proxy, config.coordinator().proxy());
     requireSame(
@@ -542,62 +528,6 @@ final class JoinCommand extends Verb {
             config.policy().maxModelBytes() >> 20,
             NextSteps.word(file.toString()),
             NextSteps.command());
-  }
-
-  /**
-   * Writes the distribution's unit with this site's paths: the system's for root, else the user's
-   * own.
-   */
-  private void install(SiteName site, Path file) throws IOException {
-    boolean system = System.getProperty("user.name").equals("root");
-    Path units =
-        system
-            ? Path.of("/etc/systemd/system")
-            : Path.of(
-                System.getenv()
-                    .getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config"),
-                "systemd/user");
-    Path unit = Files.createDirectories(units).resolve("tributary-" + site + ".service");
-    DurableFiles.write(
-        unit, unit(Distribution.path(), file, system).getBytes(StandardCharsets.UTF_8));
-    String scope = system ? "--system" : "--user";
-    List<String> command =
-        List.of("systemctl", scope, "enable", "--now", unit.getFileName().toString());
-    try {
-      Process process = new ProcessBuilder(command).inheritIO().start();
-      if (process
-              .onExit()
-              .completeOnTimeout(process, SYSTEMCTL_SECONDS, TimeUnit.SECONDS)
-              .join()
-              .isAlive()
-          || process.exitValue() != 0) {
-        process.destroy();
-        throw new IOException("systemctl did not succeed");
-      }
-    } catch (IOException e) {
-      throw failed(
-          "the site has joined and %s is written, but it is not started (%s). Where systemd runs: %s"
-              .formatted(unit, e.getMessage(), String.join(" ", command)),
-          e);
-    }
-    out().printf("%s is started. Its log: journalctl %s -u %s%n", unit, scope, unit.getFileName());
-    if (!system) {
-      out().println("To keep it running when you log out: loginctl enable-linger");
-    }
-  }
-
-  static String unit(Path distribution, Path file, boolean system) throws IOException {
-    UnaryOperator<String> quoted =
-        word -> '"' + word.replace("\\", "\\\\").replace("\"", "\\\"").replace("%", "%%") + '"';
-    String start =
-        "ExecStart="
-            + quoted.apply(absolute(distribution.resolve("bin/tributary")))
-            + " client start --config "
-            + quoted.apply(absolute(file).replace("$", "$$"));
-    return Files.readString(distribution.resolve("deploy/tributary-client.service"))
-        .replaceAll("(?m)^(#|User=|StateDirectory=|Protect|Private).*\n", "")
-        .replaceFirst("(?m)^ExecStart=.*", Matcher.quoteReplacement(start))
-        .replace("multi-user.target", system ? "multi-user.target" : "default.target");
   }
 
   private void say(String what, String found) {

@@ -7,7 +7,6 @@ import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ImageSize;
 import java.nio.file.Path;
@@ -15,7 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** How a table is written that a command line names. */
@@ -28,55 +27,7 @@ final class TableOptions {
               + " Default: those of the job.")
   Path config;
 
-  @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
-  private boolean decimalComma;
-
-  @Option(
-      names = "--decimal-point",
-      description = "The table writes one and a half as 1.5. Default: detected for each column.")
-  private boolean decimalPoint;
-
-  @Option(
-      names = "--delimiter",
-      paramLabel = "CHAR",
-      description = "One character between the columns, or tab. Default: detected.")
-  private String delimiter;
-
-  @Option(
-      names = "--sheet",
-      paramLabel = "NAME",
-      description = "The sheet of a workbook. Default: the one that holds a table.")
-  private String sheet;
-
-  @Option(
-      names = "--header-line",
-      paramLabel = "N",
-      description = "The line with the names of the columns, from 1. Default: detected.")
-  private Integer headerLine;
-
-  @Option(
-      names = "--footer-rows",
-      paramLabel = "N",
-      description = "How many rows at the end are no data. Default: totals are detected.")
-  private Integer footerRows;
-
-  @Option(
-      names = "--quotes",
-      arity = "1",
-      paramLabel = "true|false",
-      description = "Whether quotes enclose cells. Default: true, with a check for stray ones.")
-  private Boolean quotes;
-
-  @Option(
-      names = "--missing-values",
-      paramLabel = "A,B",
-      description = "More markers of a missing value in every column, such as 999,-9.")
-  private String missingValues;
-
-  @Option(
-      names = "--encoding",
-      description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: auto.")
-  private TextEncoding encoding;
+  @Mixin private LayoutOptions layout = new LayoutOptions();
 
   @Option(
       names = "--resize",
@@ -127,12 +78,6 @@ final class TableOptions {
               () -> new ImageSize(Integer.valueOf(sides[0]), Integer.valueOf(sides[1]), null)));
       keys.put("format", DataFormat.IMAGES);
     }
-    Usage.require(
-        !decimalComma || !decimalPoint,
-        "--decimal-comma and --decimal-point contradict each other: give one");
-    if (decimalComma || decimalPoint) {
-      keys.put("decimal-comma", decimalComma);
-    }
     return withLayout(keys);
   }
 
@@ -151,22 +96,13 @@ final class TableOptions {
   }
 
   private DataSource withLayout(Map<String, Object> keys) {
-    BiConsumer<String, Object> option =
-        (key, value) -> keys.compute(key, (same, ofSite) -> value == null ? ofSite : value);
-    option.accept("encoding", encoding);
-    option.accept("delimiter", delimiter);
-    option.accept("sheet", sheet);
-    option.accept("header-line", headerLine);
-    option.accept("footer-rows", footerRows);
-    option.accept("quotes", quotes);
-    option.accept(
-        "missing-values", missingValues == null ? null : List.of(missingValues.split(" *, *", -1)));
+    keys.putAll(layout.stated());
     return Usage.checked(() -> Kinds.create(DataSource.class, keys));
   }
 
   /** Whether an option is stated that only numbers or pictures have a use for. */
   boolean excludesTexts() {
-    return decimalComma || decimalPoint || resize != null;
+    return layout.stated().containsKey("decimal-comma") || resize != null;
   }
 
   Table read(Path path) {

@@ -84,7 +84,7 @@ class DeploymentFilesTest {
 
   @Test
   void aUsersUnitNamesThisSitesFile() throws IOException {
-    assertThat(JoinCommand.unit(FILES, Path.of("/my 100%/client.yaml"), false))
+    assertThat(SystemdUnit.unit(FILES, Path.of("/my 100%/client.yaml"), false))
         .contains(
             "bin/tributary\" client start --config \"/my 100%%/client.yaml\"\n",
             "WantedBy=default.target")
