@@ -13,6 +13,8 @@
   <logger name="io.netty" level="WARN"/>
   <!-- Of clients that are simulated only errors are told: the rounds' table counts the others. -->
   <logger name="io.tributary.client" level="${tributary.client.log.level:-INHERITED}"/>
+  <!-- An attack plays liars on purpose. -->
+  <logger name="io.tributary.coordinator.job.BoundedSites" level="${tributary.bounds.log.level:-INHERITED}"/>
   <root level="${tributary.log.level:-WARN}">
     <appender-ref ref="STDERR"/>
   </root>

@@ -8,40 +8,33 @@ import io.tributary.client.SpendFile.Line;
 import io.tributary.client.SpendFile.Plan;
 import io.tributary.client.data.Records;
 import io.tributary.client.train.PrivateData;
-import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.receipts.LogEntry;
-import io.tributary.common.receipts.LogFile;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoublePredicate;
 import java.util.function.IntToDoubleFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,10 +56,6 @@ public final class PrivacyAccount {
 
   /** At which a site without a budget is shown its epsilon. */
   private static final double SHOWN_DELTA = 1e-6;
-
-  private static final Pattern RUN_IN_AUDIT = Pattern.compile("\"run\":\"([^\"]+)\"");
-  private static final Pattern ANSWER_IN_AUDIT =
-      Pattern.compile("\"did\":\"(took|refused)-task\"|\"verdict\":\"refuses\"");
 
   private final SpendFile file; // null: nothing is written
   private final SiteBudget budget; // null: no bound
@@ -210,39 +199,9 @@ public final class PrivacyAccount {
    * before them. Runs that its audit has from their beginning, with its answer, are left out.
    */
   public synchronized List<String> strangeRuns(Path home) throws IOException {
-    SiteHome places = SiteHome.at(home);
-    Set<String> answered = Files.exists(home.resolve("audit")) ? answeredRuns(home) : Set.of();
-    return !Files.exists(places.log())
-        ? List.of()
-        : SiteHome.newestFirst(places.log(), "*" + LogFile.SUFFIX).stream()
-            .map(log -> log.getFileName().toString().replace(LogFile.SUFFIX, ""))
-            .filter(run -> !runs.containsKey(run) && !Files.exists(places.receipts().resolve(run)))
-            .filter(run -> !answered.contains(run) && !shown.containsKey(run))
-            .toList();
-  }
-
-  /** The audit must have a run's beginning: a restored home may answer for a run it took before. */
-  private static Set<String> answeredRuns(Path home) {
-    Set<String> begun = new HashSet<>();
-    Set<String> answered = new HashSet<>();
-    for (long place = 0; place >= 0; ) {
-      Audit.Page page = Audit.page(home, place);
-      for (String line : page.lines()) {
-        Matcher run = RUN_IN_AUDIT.matcher(line);
-        if (!run.find()) {
-          continue;
-        }
-        if (line.contains("\"round\":0,") || line.contains("\"state\":\"queued\"")) {
-          begun.add(run.group(1));
-        }
-        if (ANSWER_IN_AUDIT.matcher(line).find()) {
-          answered.add(run.group(1));
-        }
-      }
-      place = page.next() > place ? page.next() : -1;
-    }
-    answered.retainAll(begun);
-    return answered;
+    return UnexplainedRuns.in(home).stream()
+        .filter(run -> !runs.containsKey(run) && !shown.containsKey(run))
+        .toList();
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tributary.common.page;
 
+import io.tributary.common.config.OneLine;
 import java.util.regex.Pattern;
 
 /** Keeps a cell of a CSV file from becoming a formula when a spreadsheet opens the file. */
@@ -25,7 +26,6 @@ public final class CsvCells {
 
   private static boolean isInvisible(char c) {
     return Character.isSpaceChar(c)
-        || Character.isISOControl(c)
-        || Character.getType(c) == Character.FORMAT;
+        || (!Character.isSurrogate(c) && !OneLine.of(String.valueOf(c)).equals(String.valueOf(c)));
   }
 }
