@@ -63,13 +63,17 @@ public final class BoundedSites {
     this.ledger = ledger;
     this.job = job;
     this.next = Math.max(1, ledger.head(job.runId()).map(ModelRow::round).orElse(0) + 1 - WINDOW);
-    read();
+    take(ledger.log(job.runId(), next, WINDOW));
   }
 
-  /** Takes in the round that was just published, and logs each site when it is first named. */
-  void roundPublished() {
+  /**
+   * Takes in the round that was just published, and logs each site when it is first named.
+   *
+   * @param entry its entry, if the caller has read that already
+   */
+  void roundPublished(Optional<SignedStatement> entry) {
     Set<SiteName> before = Set.copyOf(named.keySet());
-    read();
+    take(entry.map(List::of).orElseGet(() -> ledger.log(job.runId(), next, 1)));
     named.forEach(
         (site, pseudonym) -> {
           Streak streak = streaks.get(pseudonym);
@@ -86,8 +90,8 @@ public final class BoundedSites {
         });
   }
 
-  private void read() {
-    for (SignedStatement statement : ledger.log(job.runId(), next, WINDOW)) {
+  private void take(List<SignedStatement> entries) {
+    for (SignedStatement statement : entries) {
       try {
         add(StatementBodies.entry(statement.getBody()));
       } catch (StatementException e) {

@@ -718,7 +718,7 @@ public final class JobRunner {
     String baseDigest = head.orElseThrow().digest();
     context.uploads().roundEnded(round);
     published(model);
-    bounded.roundPublished();
+    bounded.roundPublished(newestEntry.map(sent -> sent.getLogEntries().getEntries(0)));
     if (halt.isEmpty()) { // whoever is there has just taken part
       judge(model, baseDigest, committed, 1);
     } else if (halt.get().isPause()) { // it came meanwhile; the model is evaluated later
