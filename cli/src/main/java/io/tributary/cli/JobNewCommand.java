@@ -3,6 +3,7 @@ package io.tributary.cli;
 import io.tributary.cli.job.FineTuningDraft;
 import io.tributary.cli.job.JobDraft;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.common.config.OneLine;
@@ -88,6 +89,10 @@ final class JobNewCommand extends Verb {
     Usage.require(
         (from == null) != (statistics == null),
         "state either --from FILE or --from-statistics JOB");
+    Usage.require(
+        from == null || DataFormat.at(from) != DataFormat.IMAGES,
+        from
+            + " holds images, for which no job is drafted: start from examples/jobs/digits.yaml, see docs/images.md");
     boolean asksForTexts = textColumns != null || model != null;
     if (from != null && !tables.excludesTexts()) {
       DataSource source = tables.texts(from, textColumns, label);

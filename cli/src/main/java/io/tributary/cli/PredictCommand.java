@@ -147,6 +147,11 @@ final class PredictCommand extends Verb {
         threshold == null
             || (threshold > 0 && threshold < 1 && classes != null && classes.size() == 2),
         "--threshold is " + threshold + " but must be between 0 and 1, for a model of two classes");
+    if (out != null && out.toString().matches("(?i).*\\.(xlsx?|parquet|gz)")) {
+      err()
+          .println(
+              "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
+    }
     float[] weights = directory.weights(description);
     warnIfPersonal(description.run());
     if (table != null && table.image() != null) {

@@ -37,7 +37,7 @@ class JoinTextsTest {
       String join =
           "client join " + line + " --data ~reviews.csv --dir ~north --proxy none --no-start";
       assertThat(here.run(2, join + " --threads 0")).contains("threads is 0");
-      assertThat(here.run(0, join + " --threads 3"))
+      assertThat(here.run(0, join + " --threads 3 --header-line 1"))
           .contains("data.text: text and data.label: label", "40 texts");
       assertThat(here.run(0, join)).contains("40 texts");
       assertThat(here.run(3, join + " --threads 2")).contains("training.threads", "is 3");
@@ -45,6 +45,7 @@ class JoinTextsTest {
     SiteConfig site = SiteConfig.read(directory.resolve("north/client.yaml"));
     assertThat(site.training().threads()).isEqualTo(3);
     DataSource written = site.data();
+    assertThat(written.headerLine()).isEqualTo(1);
     assertThat(written.text()).containsExactly("text");
     assertThat(written.label()).isEqualTo("label");
   }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
@@ -34,6 +35,10 @@ final class TableDraft {
 
   /** Most that a line takes beside its text: indented, or as JSON. */
   private static final int BYTES_A_LINE = 8;
+
+  private static final Pattern PLACE =
+      Pattern.compile(
+          "(?i)inst(itution)?|site|cent(er|re)|hospital|clinic|ward|branch|region|race|ethnicity");
 
   private final Table table;
   private final Consumer<DataProblem> warnings;
@@ -165,6 +170,18 @@ final class TableDraft {
             + Word.yaml(column.name())
             + (column.isNumber() ? number(column) : category(column)));
     missingCodes(column).ifPresent(lines::add);
+    if (column.isNumber() && column.words() > 0) {
+      lines.add(
+          JobDraft.WARNING
+              + column.name()
+              + " has cells that are no numbers, and is refused until they are mapped: `tributary client data` shows them");
+    }
+    if (column.isNumber() && column.isWhole() && PLACE.matcher(column.name()).matches()) {
+      lines.add(
+          JobDraft.WARNING
+              + column.name()
+              + " seems to hold codes, not amounts: make it a category, or take it out");
+    }
     if (leakage.isIn(column)) {
       lines.add(
           JobDraft.WARNING
@@ -196,7 +213,7 @@ final class TableDraft {
         ? Optional.empty()
         : Optional.of(
             JobDraft.WARNING
-                + "%s has %s, likely for a missing value. If so, list it in data.columns.%s.gaps of the site's file, or in --missing-values"
+                + "%s has %s, likely for a missing value. If so, list it in data.columns.%s.gaps of the site's file; --missing-values is for a code in all columns"
                     .formatted(column.name(), String.join(" and ", codes), column.name()));
   }
 
@@ -205,10 +222,7 @@ final class TableDraft {
     return ", kind: number, "
         + column.range()
         + (whole ? "" : ", gap: " + column.roundMean())
-        + "}"
-        + (column.words() == 0
-            ? ""
-            : "  # some cells are no numbers: `tributary client data` shows them");
+        + "}";
   }
 
   private static String category(ColumnProfile column) {

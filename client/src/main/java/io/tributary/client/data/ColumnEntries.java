@@ -74,18 +74,15 @@ final class ColumnEntries {
 
   /**
    * By a job's names that have no entry: an unused entry of nearly that name, which is about no
-   * other column.
+   * column at all.
    */
   Map<String, String> mistyped(List<String> jobNames) {
     List<String> bare = jobNames.stream().filter(name -> !entries.contains(name)).toList();
     Map<String, String> mistyped = new TreeMap<>();
     for (String key : unused(jobNames)) {
       String named = source.columns().get(key).name();
-      if (!columns.contains(key)) {
-        ClosestName.of(key, bare)
-            .filter(
-                name -> named == null || (indexOf(named) >= 0 && indexOf(named) == indexOf(name)))
-            .ifPresent(name -> mistyped.put(name, key));
+      if (named == null && !columns.contains(key)) {
+        ClosestName.of(key, bare).ifPresent(name -> mistyped.put(name, key));
       }
     }
     return mistyped;

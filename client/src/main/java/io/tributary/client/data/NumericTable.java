@@ -56,9 +56,9 @@ public final class NumericTable {
             null);
       }
     }
-    if (table.decisions().layouts().stream().anyMatch(layout -> layout.footerRows() > 0)) {
+    if (table.decisions().leavesOutRows()) {
       throw Rows.failed(
-          source.path() + " ends with a row of totals: for a trainer, remove it", null);
+          source.path() + " has a row of totals or a note: for a trainer, remove it", null);
     }
     Map<String, Double> ranges = new TreeMap<>();
     table

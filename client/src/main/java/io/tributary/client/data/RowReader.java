@@ -151,7 +151,9 @@ final class RowReader {
             head,
             source.footerRows() == null && source.text() != null
                 ? Integer.valueOf(0)
-                : source.footerRows());
+                : source.footerRows(),
+            names.size(),
+            (row, warning) -> warnings.warn(file, row.line(), warning));
     for (RawRow row = rows.next(); row != null; row = rows.next()) {
       if (row.fault() != null) {
         bad.row(file, row.line(), row.fault());
@@ -162,13 +164,7 @@ final class RowReader {
         sink.row(file, row.line(), fitted(row.cells(), names.size()));
       }
     }
-    if (source.footerRows() == null && !rows.leftOut().isEmpty()) {
-      warnings.warn(
-          file,
-          rows.leftOut().get(0).line(),
-          "the totals at the end are left out: to keep them as data, state data.footer-rows: 0 (--footer-rows 0)");
-    }
-    return rows.leftOut().size();
+    return rows.size();
   }
 
   /** Cut, or filled up with empty cells. */
@@ -191,6 +187,8 @@ final class RowReader {
               + remedy;
     } else if (width == 1) {
       remedy += ". If a title stands above the header, state data.header-line (--header-line)";
+    } else if (row.width() == width + 1 && row.line() == 2) {
+      remedy += ". If R has written row names, write it again with row.names = FALSE";
     } else if (row.width() == 1) {
       remedy +=
           ". If \"%s\" is a note below the table, state data.footer-rows (--footer-rows)"

@@ -108,6 +108,12 @@ public final class TableDecisions {
     return all;
   }
 
+  /** Whether totals or notes were found. */
+  boolean leavesOutRows() {
+    return warnings().stream()
+        .anyMatch(warning -> warning.message().endsWith(TableFooter.LEFT_OUT));
+  }
+
   boolean dependsOnOtherRows(int column) {
     return styles.dependsOnOtherRows(column);
   }

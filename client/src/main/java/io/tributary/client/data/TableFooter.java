@@ -5,115 +5,126 @@ import io.tributary.client.data.cells.Words;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 
 /**
- * Gives the rows of a file without its footer: a stated number of rows, or else the totals at its
- * end.
+ * Gives the rows of a file without its footer: a stated number of rows, or else the totals and
+ * notes at its end, and subtotals.
  */
 final class TableFooter implements RawRow.Source {
-  private static final Set<String> SUMS =
-      Set.of(
-          "total",
-          "totals",
-          "totale",
-          "totaal",
-          "totaux",
-          "grand total",
-          "subtotal",
-          "sum",
-          "sums",
-          "summe",
-          "somme",
-          "suma",
-          "gesamt",
-          "insgesamt",
-          "gesamtsumme",
-          "gesamtergebnis");
-  private static final Set<String> BESIDE_SUMS =
-      Set.of("mean", "average", "median", "mittelwert", "moyenne", "sd", "min", "max", "count");
-  private static final int MAX_CAPTION_CHARS = 16;
+  static final String LEFT_OUT =
+      " left out: to keep all rows as data, state data.footer-rows: 0 (--footer-rows 0)";
+
+  private static final int MOST_DETECTED_ROWS = 12;
+  private static final int MOST_DETECTED_CHARS = 1 << 20;
+  private static final Pattern NOTE =
+      Pattern.compile("[*\u2020].*|\\p{L}[\\p{L} ]*: .*", Pattern.DOTALL);
 
   private final RawRow.Source rows;
   private final Integer stated;
-
+  private final int width;
+  private final SummaryRows summaries;
+  private final BiConsumer<RawRow, String> warnings;
   private final Deque<RawRow> held = new ArrayDeque<>();
-  private final Set<String> captions = new HashSet<>();
-  private int released; // of the held rows, from the first on
-  private long count;
+  private long heldChars;
+  private RawRow above; // the last row of data
   private boolean ended;
+  private boolean broken;
 
   /** With null for a footer that is to be detected. */
-  TableFooter(RawRow.Source rows, Integer stated) {
+  TableFooter(RawRow.Source rows, Integer stated, int width, BiConsumer<RawRow, String> warnings) {
     this.rows = rows;
     this.stated = stated;
+    this.width = width;
+    this.summaries = new SummaryRows(width);
+    this.warnings = warnings;
   }
 
   @Override
   public RawRow next() throws IOException {
-    while (released == 0 && !ended) {
+    for (readAhead(); !held.isEmpty() && !beginsFooter(); readAhead()) {
+      RawRow row = held.remove();
+      heldChars -= chars(row);
+      if (stated != null || row.fault() != null) {
+        return row;
+      }
+      if (!summaries.isSubtotal(row)) {
+        summaries.add(row);
+        above = row;
+        return row;
+      }
+      warnLeftOut(row, "a row of subtotals is");
+    }
+    RawRow first = held.peek();
+    if (first != null && stated == null) {
+      warnLeftOut(first, "the totals or notes from here to the end are");
+    } else if (first != null
+        && 2 * first.filled().count() > width
+        && !SummaryRows.hasCaption(first)) {
+      warnings.accept(
+          first,
+          "data.footer-rows (--footer-rows) leaves out this row, which may be data: empty rows are not counted");
+    }
+    return null;
+  }
+
+  private void warnLeftOut(RawRow row, String what) {
+    warnings.accept(row, what + LEFT_OUT);
+  }
+
+  private void readAhead() throws IOException {
+    while (!ended
+        && !broken
+        && (stated != null
+            ? held.size() <= stated
+            : held.size() < 2
+                || (held.size() <= MOST_DETECTED_ROWS && heldChars < MOST_DETECTED_CHARS))) {
       RawRow row = rows.next();
-      if (row == null) {
-        ended = true;
-        boolean footer =
-            stated != null
-                || (count > held.size() + 1L
-                    && held.stream().anyMatch(each -> SUMS.contains(caption(each))));
-        released = footer ? 0 : held.size();
-      } else {
-        count++;
+      ended = row == null;
+      if (!ended) {
         held.add(row);
-        if (row.fault() != null || (stated == null && !isSummary(row))) {
-          released = held.size();
-        } else if (stated != null) {
-          released = Math.max(0, held.size() - stated);
-        }
+        heldChars += chars(row);
+        broken = row.fault() != null;
       }
     }
-    if (released == 0) {
-      return null;
-    }
-    released--;
-    return held.remove();
   }
 
-  /** A caption and numbers. A caption that comes twice is a value, as in "total" and "partial". */
-  private boolean isSummary(RawRow row) {
-    String caption = caption(row);
-    return !caption.isEmpty()
-        && (SUMS.contains(caption) || BESIDE_SUMS.contains(caption))
-        && captions.add(caption)
-        && row.filled().count() > 1
-        && row.filled()
-            .skip(1)
-            .allMatch(
-                cell -> Numeral.of(cell).isNumber() || Words.isMissing(cell) || cell.equals("-"));
+  private static long chars(RawRow row) {
+    long chars = 0;
+    for (String cell : row.cells()) {
+      chars += cell.length() + 1L;
+    }
+    return chars;
   }
 
-  /**
-   * The first cell up to a colon or a bracket, in lower case, if that is a few letters; else empty.
-   */
-  private static String caption(RawRow row) {
-    int at = 0;
-    while (row.cells()[at].isBlank()) {
-      at++;
+  private boolean beginsFooter() {
+    if (!ended || stated != null) {
+      return ended;
     }
-    String cell = row.cells()[at];
-    int end = 0;
-    for (; end < cell.length() && cell.charAt(end) != ':' && cell.charAt(end) != '('; end++) {
-      if (end == MAX_CAPTION_CHARS
-          || (cell.charAt(end) != ' ' && !Character.isLetter(cell.charAt(end)))) {
-        return "";
-      }
-    }
-    return cell.substring(0, end).strip().toLowerCase(Locale.ROOT);
+    List<RawRow> rest = List.copyOf(held);
+    return above != null
+        && rest.stream().skip(1).allMatch(row -> SummaryRows.hasShape(row) || isOneText(row))
+        && (isNote(rest.get(0))
+            || summaries.isSummary(rest.get(0), rest.size() > 1 ? rest.get(1) : null));
   }
 
-  /** The rows that were left out, once all others are read. */
-  List<RawRow> leftOut() {
-    return List.copyOf(held);
+  /** A row that was cut off is one text too, and must stay an error. */
+  private boolean isNote(RawRow row) {
+    return isOneText(row)
+        && !isOneText(above)
+        && row.cells()[0].strip().contains(" ")
+        && (row.line() > above.lastLine() + 1
+            || (width > 2 && NOTE.matcher(row.cells()[0]).matches()));
+  }
+
+  private boolean isOneText(RawRow row) {
+    return width > 1 && row.extent() == 1 && !Numeral.of(Words.strip(row.cells()[0])).isNumber();
+  }
+
+  /** The rows of the footer, once all others are read. */
+  int size() {
+    return held.size();
   }
 }

@@ -6,6 +6,7 @@ import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.ClosestName;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
@@ -206,6 +207,30 @@ public final class TableReading {
       return 2 * outside > numbers;
     }
 
+    private Optional<DataProblem> doubt() {
+      return column < 0 || feature.categorical()
+          ? Optional.empty()
+          : table
+              .decisions()
+              .doubt(column, feature.name())
+              .filter(doubt -> doubt.severity() == Severity.WARNING);
+    }
+
+    /**
+     * Whether the job's range speaks against a number format that was doubtful anyway, and for the
+     * other one.
+     */
+    boolean isMisread() {
+      if (numbers == 0 || doubt().isEmpty()) {
+        return false;
+      }
+      boolean tiny =
+          feature.scale() == null
+              && Math.max(Math.abs(least), Math.abs(most)) < feature.spread() / 100;
+      return (hasOtherUnit() && !isOutside(feature, least / 1_000))
+          || ((hasOtherUnit() || tiny) && !isOutside(feature, least * 1_000));
+    }
+
     /** The name here that is probably meant. */
     Optional<String> meant() {
       return (long) fields.length * unread.size() > MAX_COMPARED_NAMES
@@ -230,13 +255,9 @@ public final class TableReading {
                 null,
                 ColumnEntries.mistyping(feature.name(), mistyped.get(feature.name()))));
       }
-      if (column >= 0 && !feature.categorical()) {
-        table
-            .decisions()
-            .doubt(column, feature.name())
-            .filter(doubt -> doubt.severity() == Severity.WARNING)
-            .ifPresent(problems::add);
-      }
+      doubt()
+          .map(doubt -> isMisread() ? Kinds.with(doubt, "severity", Severity.REFUSED) : doubt)
+          .ifPresent(problems::add);
       if (column < 0 && !isMistyped()) {
         String why =
             table.indexOf(here.name()) == Vocabulary.AMBIGUOUS
@@ -270,7 +291,7 @@ public final class TableReading {
                 "%s has \"%s\" (rows: %s), which is %s"
                     .formatted(here.name(), String.join("\", \"", words), unknown, remedy)));
       }
-      if (outside > 0) {
+      if (outside > 0 && !isMisread()) {
         problems.add(
             at(
                 Severity.WARNING,
@@ -325,6 +346,9 @@ public final class TableReading {
       if (Stream.of(DateOrder.values()).anyMatch(order -> !Float.isNaN(order.days(word)))) {
         return "a date: to read it as days since 1970-01-01, state %s.dates in the site's file (day-first, month-first or year-first)"
             .formatted(key);
+      }
+      if (word.matches("[<>\u2264\u2265].*[0-9]")) {
+        return "a detection limit: give it a number by %s.values in the site's file".formatted(key);
       }
       return "no number: mend the rows, or list what means a gap as %s.gaps in the site's file"
               .formatted(key)
@@ -621,7 +645,7 @@ public final class TableReading {
   public List<String> proposals() {
     return Arrays.stream(fields)
         .filter(field -> field.column < 0 || field.unknown > 0 || field.hasOtherUnit())
-        .filter(field -> !field.isMistyped())
+        .filter(field -> !field.isMistyped() && !field.isMisread())
         .map(Field::proposal)
         .toList();
   }
@@ -640,8 +664,8 @@ public final class TableReading {
       if (field.column < 0) {
         missing.add(field.feature.name());
       }
-      if (field.unknown > 0) {
-        unknown.put(field.feature.name(), field.unknown);
+      if (field.unknown > 0 || field.isMisread()) {
+        unknown.put(field.feature.name(), field.isMisread() ? field.numbers : field.unknown);
       }
       if (field.hasOtherUnit() && field.outside >= SiteCheck.LEAST_COUNT) {
         units.add(field.feature.name());

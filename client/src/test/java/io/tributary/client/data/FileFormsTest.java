@@ -81,7 +81,15 @@ class FileFormsTest {
       "A" study~y,x~a,1~Source: us          | header-line: 2, footer-rows: 1 | 1
       y,x~a,1~b,2~c,3~Total:,6~Mean,2       |                      | 1 2 3
       y,x~total,1~partial,2~none,3~total,6  |                      | 1 2 3 6
-      y,x~a,1~b,2~Total,3                   | footer-rows: 0       | 1 2 3
+      y,x~p1,1~p2,3~Mean,2~SD,1             |                      | 1 3
+          y,x~a,1~b,3~Mean,2~SD,1               |                      | 1 3
+          y,x~a,1~b,2~Total,3~Source: us        |                      | 1 2
+          y,x~a,1~b,2~,~Made by us,             |                      | 1 2
+          y,x~p1,1~p2,2~Subtotal,3~p3,4         |                      | 1 2 4
+          y,x~Partial,60~Wedge,70~Total,65      |                      | 60 70 65
+          y,x~a,1~b,2~c,3~d,4~e,5~,15           |                      | 1 2 3 4 5
+          y,x~a,1~b,2~c,3~d,4~e,5~,6            |                      | 1 2 3 4 5 6
+          y,x~a,1~b,2~Total,3                   | footer-rows: 0       | 1 2 3
       y,x~",1~b,2~",3                       | quotes: false        | 1 2 3
       X,x~1,2                               | columns: {X: {factor: 5}} | 2
       y,x~a,999.0~b,Unknown~c,3             | missing-values: [999, unknown] | 3
@@ -196,5 +204,39 @@ class FileFormsTest {
             .orElseThrow();
     assertThat(texts.labelsBeside(List.of("1", "yes"))).containsOnlyKeys("other");
     assertThat(texts.textsByLabel()).containsOnlyKeys("1.0", "YES", "NaN", "other");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"x;y~35.000;a~72.000;b | 200000", "x;y~1.202;20,5~1.177;21,5 | 3"})
+  void aDoubtfulSeparatorThatTheJobsRangeSpeaksAgainstIsRefused(String lines, double most) {
+    Table table = Table.read(source(file("t.csv", lines), ""), Readings.LIMITS);
+    TableReading reading =
+        new TableReading(
+            table,
+            IntStream.range(0, 2),
+            List.of(new Feature("x", null, List.of(0.0, most), null, null, null, null, null)),
+            null);
+    assertThatThrownBy(reading::understood).hasMessageFindingMatch("line 2: x has .*decimal-comma");
+    assertThat(reading.check().refusal()).isNotNull();
+  }
+
+  @Test
+  void aStatedFooterThatTakesARowOfDataNamesItsLine() {
+    assertThat(reading(file("t.csv", "y,x~a,1~b,2~,~Made by us,"), "footer-rows: 2").problems())
+        .singleElement()
+        .asString()
+        .contains("line 3", "may be data");
+  }
+
+  @Test
+  void aSecondNameForAColumnIsNoTypingError() {
+    Table table =
+        Table.read(
+            source(
+                file("t.csv", "weight,y~1,2"), "columns: {weight2: {name: weight, factor: 2.2}}"),
+            Readings.LIMITS);
+    assertThat(table.mistyped(List.of("weight"))).isEmpty();
   }
 }

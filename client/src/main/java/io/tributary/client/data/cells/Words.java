@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 /** Which spellings mean the same. */
 public final class Words {
   private static final Set<String> MISSING =
-      Set.of("", "?", ".", "na", "n/a", "n.a.", "#n/a", "<na>", "nan", "null", "#null!", "\\n");
+      Set.of(
+          "", "?", ".", "na", "n/a", "n.a.", "#n/a", "#nv", "<na>", "nan", "null", "#null!", "\\n");
   private static final int LONGEST_MISSING = 6;
   private static final Pattern WHOLE = Pattern.compile("^(-?[0-9]+)[.,]0{1,2}$");
   private static final Pattern SPACES = Pattern.compile("(?U)\\s+");
@@ -69,8 +70,8 @@ public final class Words {
     }
     String folded = key(folded(word));
     return switch (folded) {
-      case "true" -> "yes";
-      case "false" -> "no";
+      case "true", "wahr", "vrai" -> "yes";
+      case "false", "falsch", "faux" -> "no";
       default -> folded;
     };
   }
