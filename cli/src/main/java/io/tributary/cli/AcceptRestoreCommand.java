@@ -34,8 +34,9 @@ final class AcceptRestoreCommand {
     public Integer call() {
       List<String> stopped = RestoreGuard.accept(CoordinatorConfig.read(config), Clock.systemUTC());
       out()
-          .println(
-              "The restore is accepted. Start the coordinator without --job, and eject again the sites that were ejected since the backup.");
+          .printf(
+              "The restore is accepted. Start the coordinator, and eject again the sites that were ejected since the backup:%n  %s coordinator start --config %s%n",
+              NextSteps.command(), NextSteps.word(config.toString()));
       for (String job : stopped) {
         out()
             .printf(

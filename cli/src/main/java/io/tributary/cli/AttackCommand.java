@@ -245,6 +245,12 @@ final class AttackCommand extends Verb {
       if (own.isPresent()) {
         throw own.get();
       }
+      if (keep != null
+          && e instanceof UserErrorException other
+          && other.getMessage().contains("holds another simulation")) {
+        throw new UserErrorException(
+            other.kind(), other.getMessage().replace("--out", "--keep"), e);
+      }
       throw e;
     }
     Usage.require(
@@ -817,6 +823,25 @@ final class AttackCommand extends Verb {
                 sites,
                 plain.rounds(),
                 classes ? "test accuracy, higher is better" : "held-out loss, lower is better"));
+    if (ownJob != null) {
+      out()
+          .printf(
+              "The job's bounds were used: update.max-abs %s, update.max-weight %s, %s.%n",
+              plain.update().maxAbs(),
+              plain.update().maxWeight(),
+              (ownJob.aggregation().name() + " " + Kinds.parameters(ownJob.aggregation().rule()))
+                  .replace("Infinity", "none"));
+      if (classes) {
+        out()
+            .println(
+                "Each site had at most 100 rows. Accuracy hides harm to a rare class: --out also gives the losses.");
+      }
+    }
+    if (brief.stream().anyMatch(row -> row.contains("job failed"))) {
+      out()
+          .println(
+              "job failed: a round missed its quorum, as when an update beyond update.max-abs is refused. Try a smaller --factor.");
+    }
     report.add(
         new Sheet.Table(
             "Poisoned runs",

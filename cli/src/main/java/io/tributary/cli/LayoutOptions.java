@@ -65,7 +65,7 @@ final class LayoutOptions {
         !decimalComma || !decimalPoint,
         "--decimal-comma and --decimal-point contradict each other: give one");
     Map<String, Object> keys = new HashMap<>();
-    keys.put("decimal-comma", decimalComma || decimalPoint ? decimalComma : null);
+    keys.put("decimal-comma", (decimalComma || decimalPoint) ? decimalComma : null);
     keys.put("encoding", encoding);
     keys.put("delimiter", delimiter);
     keys.put("sheet", sheet);

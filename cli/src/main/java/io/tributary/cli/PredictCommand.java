@@ -31,6 +31,8 @@ import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -384,14 +386,22 @@ final class PredictCommand extends Verb {
       cells.add(
           classes.get(
               threshold == null ? AnswerSums.mostProbable(values) : values[1] > threshold ? 1 : 0));
-      Arrays.stream(values)
-          .forEach(
-              value -> cells.add(String.format(Locale.ROOT, "%.4f", value).replace('.', point)));
+      Arrays.stream(values).forEach(value -> cells.add(probability(value).replace('.', point)));
     }
     if (explain) {
       cells.add(answer.explanation());
     }
     cells.add(answer.note());
     return cells;
+  }
+
+  /**
+   * Four decimals; near 0 and 1 up to twelve, or the rows of a rare outcome could not be ranked.
+   */
+  static String probability(double value) {
+    double decimals = 2 - Math.floor(Math.log10(Math.min(value, 1 - value)));
+    return BigDecimal.valueOf(value)
+        .setScale((int) Math.max(4, Math.min(12, decimals)), RoundingMode.HALF_UP)
+        .toPlainString();
   }
 }

@@ -107,7 +107,8 @@ final class UpdateExplanationTest {
                     "example_count",
                     "answer_counts",
                     "answer_sums",
-                    "statistics_json")));
+                    "statistics_json",
+                    "answer_ranks")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

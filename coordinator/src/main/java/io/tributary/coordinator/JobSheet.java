@@ -29,6 +29,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
@@ -619,6 +620,10 @@ public final class JobSheet {
     int published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
     List<RoundRecord> records = JobViews.records(ledger, row);
     draw(records, records);
+    new BoundedSites(ledger, row)
+        .among(List.of())
+        .forEach(
+            site -> troubles.merge(site.site(), site.reason(), (one, other) -> one + "; " + other));
     Set<String> models =
         records.stream()
             .map(record -> record.round() + " " + record.modelDigest())

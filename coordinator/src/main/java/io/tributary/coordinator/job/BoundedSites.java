@@ -49,12 +49,14 @@ public final class BoundedSites {
   private record Streak(int updates, long claimed, Counted counted) {
     String sentence() {
       return String.format(
-          Locale.ROOT,
-          "its last %d updates were bounded: it claimed weight %d, and counted as %d with %.2f of its length",
-          updates,
-          claimed,
-          counted.weight(),
-          counted.factor());
+              Locale.ROOT,
+              "its last %d updates were bounded: it claimed weight %d, and counted as %d",
+              updates,
+              claimed,
+              counted.weight())
+          + (counted.factor() == 1
+              ? ""
+              : String.format(Locale.ROOT, " with %.2f of its length", counted.factor()));
     }
   }
 
