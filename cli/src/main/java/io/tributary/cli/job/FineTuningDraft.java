@@ -4,7 +4,6 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -49,11 +48,7 @@ public final class FineTuningDraft {
     List<String> classes = classes(labels, from);
     List<String> twice =
         labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
-    List<String> single =
-        Vocabulary.merged(labels).entrySet().stream()
-            .filter(label -> label.getValue() == 1)
-            .map(Map.Entry::getKey)
-            .toList();
+
     String file = String.valueOf(from.toAbsolutePath().normalize().getFileName());
     String jobName =
         Word.yaml(
@@ -76,11 +71,7 @@ public final class FineTuningDraft {
             : "# WARNING: taken as the same classes in another case or spelling: "
                 + OneLine.of(twice.toString())
                 + "\n")
-        + (single.isEmpty()
-            ? ""
-            : "# WARNING: only one text has the class "
-                + OneLine.of(single.toString())
-                + ": is that a typing error, or a row of totals (--footer-rows)?\n")
+        + JobDraft.loneClasses(labels).map(warning -> warning + "\n").orElse("")
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
   }
 

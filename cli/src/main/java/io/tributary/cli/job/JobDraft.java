@@ -4,16 +4,19 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
+import java.text.Normalizer;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -166,14 +169,28 @@ public final class JobDraft {
     Set<String> merged = Vocabulary.merged(spellings).keySet();
     return merged.stream()
         .map(Words::tidy)
-        .sorted(
-            merged.size() < spellings.size()
-                ? String.CASE_INSENSITIVE_ORDER
-                : Comparator.naturalOrder())
+        .map(value -> Normalizer.normalize(value, Normalizer.Form.NFC))
+        .sorted(String.CASE_INSENSITIVE_ORDER.thenComparing(Comparator.naturalOrder()))
         .toList();
   }
 
   static String words(Collection<String> values) {
     return values.stream().map(Word::yaml).toList().toString();
+  }
+
+  /** A warning of the classes that only one row has. */
+  static Optional<String> loneClasses(Map<String, Long> spellings) {
+    List<String> lone =
+        Vocabulary.merged(spellings).entrySet().stream()
+            .filter(label -> label.getValue() == 1)
+            .map(Map.Entry::getKey)
+            .toList();
+    return lone.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            WARNING
+                + "only one row has the class "
+                + OneLine.of(lone.toString())
+                + ": is that a typing error, or a row of totals (--footer-rows)?");
   }
 }

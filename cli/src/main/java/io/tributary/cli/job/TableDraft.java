@@ -139,6 +139,9 @@ final class TableDraft {
       throw refused("has no column of numbers or categories beside the label");
     }
     missingCodes(label).ifPresent(lines::add);
+    if (!predictsNumber()) {
+      JobDraft.loneClasses(label.column().spellings()).ifPresent(lines::add);
+    }
     return lines;
   }
 
