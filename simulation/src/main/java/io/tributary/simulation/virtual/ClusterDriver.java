@@ -41,8 +41,7 @@ import java.util.TreeSet;
 /**
  * The driver's side of a simulation on a cluster. Coordinator and clients stay here and decide all
  * that they decide without one. When the first task's result is due, all open tasks go to the
- * cluster at once. Only reports and one sum a round come back. Confined to the thread of virtual
- * time.
+ * cluster at once. Only reports and sums come back. Confined to the thread of virtual time.
  */
 final class ClusterDriver implements RemoteSum {
   private final Cluster cluster;
