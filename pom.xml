@@ -591,7 +591,7 @@
           <version>3.6.2</version>
         </plugin>
         <plugin>
-          <!-- Types that only programs of that release need: docs/upgrading-java.md. -->
+          <!-- Types that only programs of that release need: docs/reference/upgrading-java.md. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
           <version>3.6.0</version>
@@ -726,7 +726,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Everything, the long campaigns too: mvn -Pslow verify; docs/testing.md. -->
+      <!-- Everything, the long campaigns too: mvn -Pslow verify; docs/design/testing.md. -->
       <id>slow</id>
       <properties>
         <tests.excluded>none</tests.excluded>
@@ -852,7 +852,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- simulate on a cluster: docs/simulation.md. It fetches 250 MB of Spark. -->
+      <!-- simulate on a cluster: docs/reference/simulation.md. It fetches 250 MB of Spark. -->
       <id>spark</id>
       <modules>
         <module>simulation/spark</module>

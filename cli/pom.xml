@@ -317,7 +317,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What is installed on other machines: docs/deploying.md. -->
+      <!-- What is installed on other machines: docs/how-to/deploying.md. -->
       <id>release</id>
       <build>
         <plugins>

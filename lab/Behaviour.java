@@ -71,17 +71,19 @@ final class Behaviour {
   private void ledger() throws IOException {
     try (Stream<Path> files = Files.walk(checkout.resolve("coordinator/src/main/resources"))) {
       for (Path file : files.filter(file -> file.toString().endsWith(".sql")).toList()) {
-        write(
-            "ledger/" + file.getFileName(), Files.readString(file).replaceAll("(?m) *--.*$", ""));
+        write("ledger/" + file.getFileName(), Files.readString(file).replaceAll("(?m) *--.*$", ""));
       }
     }
   }
 
-  /** The bytes in docs/protocol.md, and what the wire sees of every message: numbers and types. */
+  /**
+   * The bytes in docs/reference/protocol.md, and what the wire sees of every message: numbers and
+   * types.
+   */
   private void wire() throws Exception {
     Matcher bytes =
         Pattern.compile("(?m)^((?:[0-9a-f]{2} )+) +\\S")
-            .matcher(Files.readString(checkout.resolve("docs/protocol.md")));
+            .matcher(Files.readString(checkout.resolve("docs/reference/protocol.md")));
     StringBuilder hex = new StringBuilder();
     while (bytes.find()) {
       hex.append(bytes.group(1)).append('\n');

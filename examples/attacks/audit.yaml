@@ -1,5 +1,5 @@
 # A job for `tributary privacy audit`. It does one step on all records, because an audit finds most there.
-# See docs/attacks.md.
+# See docs/reference/attacks.md.
 name: audit
 rounds: 1
 model: {preset: gpt-tiny}

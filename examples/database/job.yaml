@@ -1,4 +1,4 @@
-# Invented patients in two SQLite databases (invent.py made them). docs/data.md has the commands.
+# Invented patients in two SQLite databases (invent.py made them). docs/reference/data.md has the commands.
 name: database
 rounds: 5
 data:

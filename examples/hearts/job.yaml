@@ -1,4 +1,4 @@
-# Heart disease in four hospitals: what `tributary demo hearts` runs. docs/tables.md explains.
+# Heart disease in four hospitals: what `tributary demo hearts` runs. docs/how-to/tables.md explains.
 name: hearts
 seed: 42
 rounds: 15

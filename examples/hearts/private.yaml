@@ -1,4 +1,4 @@
-# job.yaml with private records: what `tributary demo hearts --epsilon 3` runs. docs/privacy.md
+# job.yaml with private records: what `tributary demo hearts --epsilon 3` runs. docs/reference/privacy.md
 name: hearts-private
 seed: 42
 rounds: 15

@@ -1,5 +1,5 @@
 # Fisher's irises at two sites with different shares of the species. One site computes the network with DL4J, the other
-# with NumPy. docs/trainers.md has the commands. `tributary model describe` prints such a block under model.
+# with NumPy. docs/how-to/trainers.md has the commands. `tributary model describe` prints such a block under model.
 name: iris
 seed: 11
 rounds: 12

@@ -4,5 +4,5 @@ home: north-home
 tls: {certificate: pki/sites/north/site.pem, key: pki/sites/north/site-key.pem, ca: pki/sites/north/ca.pem}
 trainers:
   - program: iris.json
-    kind: multi-layer-network             # or computation-graph, samediff: docs/trainers.md
+    kind: multi-layer-network             # or computation-graph, samediff: docs/how-to/trainers.md
     data: {path: north.csv, label: species}

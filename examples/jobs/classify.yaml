@@ -1,5 +1,5 @@
 # Classify texts with a pretrained encoder: the encoder is frozen, and low-rank adapters and the head are trained.
-# Sites keep their texts as data/LABEL/*.txt and the encoder's tokenizer.json: docs/texts.md, docs/pretrained.md.
+# Sites keep their texts as data/LABEL/*.txt and the encoder's tokenizer.json: docs/reference/texts.md, docs/how-to/fine-tuning.md.
 name: classify
 rounds: 4
 model:
@@ -10,7 +10,7 @@ model:
     kind: lora
     rank: 4
     alpha: 8
-    targets: [attention.input]    # any linear layer: docs/models.md
+    targets: [attention.input]    # any linear layer: docs/reference/models.md
   # What `tributary model import` printed for all-MiniLM-L6-v2:
   initial-weights: f9884cfbfe1788b72df0832f1c122496d7987cf87b47ea2fd8660162629d7cb0
 data:

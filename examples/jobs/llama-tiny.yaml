@@ -1,4 +1,4 @@
-# A modern decoder on bytes: what `preset: llama-tiny` stands for, part by part. docs/models.md has every choice.
+# A modern decoder on bytes: what `preset: llama-tiny` stands for, part by part. docs/reference/models.md has every choice.
 name: llama
 rounds: 10
 model:

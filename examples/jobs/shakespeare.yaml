@@ -28,7 +28,7 @@ round:
   start-wait-millis: 120000
 update:
   max-abs: 8
-aggregation:                      # how updates become one: docs/strategies.md; default weighted-mean
+aggregation:                      # how updates become one: docs/reference/algorithms.md; default weighted-mean
   max-share: none                 # the chorus has 47 % of the text, and these sites trust each other:
   max-norm-ratio: none            # the bounds against liars would cost 0.03 of loss
 # or in their place:

@@ -1,4 +1,4 @@
-# spam.yaml with differential privacy, as in `tributary demo spam --epsilon 3`. See docs/privacy.md.
+# spam.yaml with differential privacy, as in `tributary demo spam --epsilon 3`. See docs/reference/privacy.md.
 name: spam-private
 seed: 42
 rounds: 20

@@ -1,6 +1,6 @@
 # Tell spam from ham across mailing lists, none of which shows its mails to anybody: a pretrained
 # encoder stays as it came, and a linear head is trained on what it makes of each mail.
-# What `tributary demo spam` runs; to use it on texts of your own: docs/pretrained.md.
+# What `tributary demo spam` runs; to use it on texts of your own: docs/how-to/fine-tuning.md.
 name: spam
 seed: 42
 rounds: 20

@@ -1,6 +1,6 @@
 # Invented messages to two practices: is one about a visit, or about a bill? A toy that shows the way
 # from texts to `tributary predict`, with the commands of examples/patients (but --explain).
-# Real texts: docs/pretrained.md
+# Real texts: docs/how-to/fine-tuning.md
 name: messages
 rounds: 6
 data:

@@ -1,4 +1,4 @@
-# Invented patients at two sites (invent.py made them). docs/data.md has the commands; docs/tables.md explains.
+# Invented patients at two sites (invent.py made them). docs/reference/data.md has the commands; docs/how-to/tables.md explains.
 name: patients
 rounds: 15
 data:

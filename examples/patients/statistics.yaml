@@ -1,4 +1,4 @@
-# What do the sites have together? docs/data.md explains.
+# What do the sites have together? docs/reference/data.md explains.
 name: together
 objective: statistics
 data:

@@ -1,4 +1,4 @@
-# Drawn pictures at two sites (draw.py made them). docs/data.md has the commands.
+# Drawn pictures at two sites (draw.py made them). docs/reference/data.md has the commands.
 name: pictures
 rounds: 4
 data:

@@ -1,4 +1,4 @@
-"""Tributary from Python: simulate a federation, steer a real one, or train at a site. See docs/python.md.
+"""Tributary from Python: simulate a federation, steer a real one, or train at a site. See docs/how-to/python.md.
 
     class MyTrainer:
         def model(self): ...                     # a torch Module, a scikit-learn estimator, or a dict of arrays
@@ -377,7 +377,7 @@ class Task:
 
 
 class _Pipes:
-    """A trainer's end of the process protocol (docs/trainer-protocol.md)."""
+    """A trainer's end of the process protocol (docs/reference/trainer-protocol.md)."""
 
     def __init__(self, incoming, outgoing, model, shares, heard=lambda *event: None):
         self.incoming, self.outgoing, self.model, self.shares, self.heard = incoming, outgoing, model, shares, heard
@@ -715,7 +715,7 @@ class Federation:
                 for tensor, values in zip(list(tensors), model.arrays(model.first).values()):
                     if not tensor["trainable"]:
                         raise Error(
-                            f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/python.md"
+                            f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/how-to/python.md"
                         )
                     if (values == 1).all():
                         tensor["initial"] = "ones"
@@ -1128,7 +1128,7 @@ class _Simulation:
 def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None, quiet=False, **options):
     """Runs a federation on this machine, and returns its `Run`.
 
-    job      a dict or a YAML file (docs/jobs.md). With a trainer it has no `model`.
+    job      a dict or a YAML file (docs/reference/jobs.md). With a trainer it has no `model`.
     sites    how many; or each site's own data, as a list, or as a dict by name. For a directory of texts, None
              makes a site of each file or folder.
     trainer  a class or an object with model, train and evaluate. Without one, `data` names a file.

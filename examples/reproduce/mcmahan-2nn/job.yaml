@@ -1,5 +1,5 @@
 # McMahan et al. 2017, table 1: the 2NN (199,210 parameters) on MNIST, C = 0.1, E = 1, B = 10.
-# The paper tuned the rate for each cell and does not print it. Ours is the best of a sweep, for iid and non-iid: docs/reproduced.md.
+# The paper tuned the rate for each cell and does not print it. Ours is the best of a sweep, for iid and non-iid: docs/reference/reproduced.md.
 name: mcmahan-2nn
 rounds: 113                        # 1.3 times the paper's 87
 data:

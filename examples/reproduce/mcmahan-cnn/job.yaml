@@ -1,5 +1,5 @@
 # McMahan et al. 2017, table 2: the CNN (1,663,370 parameters) on MNIST, C = 0.1, E = 5, B = 10.
-# The paper tuned the rate for each cell and does not print it. Ours is from a sweep: docs/reproduced.md.
+# The paper tuned the rate for each cell and does not print it. Ours is from a sweep: docs/reference/reproduced.md.
 name: mcmahan-cnn
 rounds: 30                         # 1.5 times the paper's 20
 data:

@@ -23,7 +23,7 @@ final class AcceptRestoreCommand {
       name = "accept-restore",
       description = {
         "Go on with a home that was restored from an older backup.",
-        "It stops the jobs that were unfinished in the backup, and writes that into the audit. This cannot be undone. See docs/durability.md."
+        "It stops the jobs that were unfinished in the backup, and writes that into the audit. This cannot be undone. See docs/design/durability.md."
       },
       footer = {"", "Example:", "  tributary coordinator accept-restore --config coordinator.yaml"})
   static final class OfCoordinator extends Verb {
@@ -52,7 +52,7 @@ final class AcceptRestoreCommand {
       name = "accept-restore",
       description = {
         "Go on with a home that was restored from an older backup.",
-        "It charges the private jobs since the backup to the privacy budget, and writes that into the audit. This cannot be undone. Stop the client first. See docs/durability.md."
+        "It charges the private jobs since the backup to the privacy budget, and writes that into the audit. This cannot be undone. Stop the client first. See docs/design/durability.md."
       },
       footer = {"", "Example:", "  tributary client accept-restore --config site.yaml"})
   static final class OfClient extends ClientCommand.Question {

@@ -67,7 +67,7 @@ import picocli.CommandLine.Option;
     name = "attack",
     description = {
       "Show what a coordinator can learn from updates, without and with each defence. Then show what poisoning does under each aggregation rule. All jobs are simulated.",
-      "See docs/attacks.md."
+      "See docs/reference/attacks.md."
     },
     footer = {
       "",
@@ -255,7 +255,7 @@ final class AttackCommand extends Verb {
     }
     Usage.require(
         !report.isEmpty(),
-        "no attack of --only suits this data: docs/attacks.md says what each needs");
+        "no attack of --only suits this data: docs/reference/attacks.md says what each needs");
     LiveLine.finish();
     if (out != null) {
       beside.putIfAbsent(out, ((Sheet.Table) report.get(0)).csv().getBytes(StandardCharsets.UTF_8));
@@ -271,7 +271,7 @@ final class AttackCommand extends Verb {
                   "sites behind each leak",
                   trials * Trial.SITES,
                   "what each attack is",
-                  "docs/attacks.md")));
+                  "docs/reference/attacks.md")));
       out()
           .println(
               "The report is " + new Sheet(report).write(named(".html"), force, beside).get(0));

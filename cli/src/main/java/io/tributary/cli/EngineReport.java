@@ -94,7 +94,8 @@ final class EngineReport {
                   rules.python(),
                   index == 0 ? "auto" : "pytorch, device: 'cuda:" + index + "'"));
     } else if (!dl4j.passed()) {
-      advice.add("No engine can use card " + index + " yet: docs/gpu.md says what to install.");
+      advice.add(
+          "No engine can use card " + index + " yet: docs/how-to/gpu.md says what to install.");
     }
   }
 

@@ -92,7 +92,7 @@ final class JobNewCommand extends Verb {
     Usage.require(
         from == null || DataFormat.at(from) != DataFormat.IMAGES,
         from
-            + " holds images, for which no job is drafted: start from examples/jobs/digits.yaml, see docs/images.md");
+            + " holds images, for which no job is drafted: start from examples/jobs/digits.yaml, see docs/reference/images.md");
     boolean asksForTexts = textColumns != null || model != null;
     if (from != null && !tables.excludesTexts()) {
       DataSource source = tables.texts(from, textColumns, label);

@@ -518,7 +518,7 @@ final class JoinCommand extends Verb {
               the number of examples; counts and sums of how well a model does on them
               which of the job's columns are missing here, or have other values or units
             Never leaves: the rows and texts, the names of files, this site's key.
-            An update can still betray something of its data, unless the job is private (docs/privacy.md).
+            An update can still betray something of its data, unless the job is private (docs/reference/privacy.md).
             To take private jobs only, or fewer columns, state privacy or policy in %s.
             For one job, exactly:  %s client explain --config %3$s --job JOB.yaml
             To start this site:    %4$s client start --config %3$s

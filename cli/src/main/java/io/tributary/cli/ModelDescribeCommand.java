@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "Print the model block of a job for your own DL4J or SameDiff network.",
       "The block has the file's digest and the network's tensors. Use only files that you"
           + " trust: reading one creates objects of the Java classes that it names. See"
-          + " docs/trainers.md."
+          + " docs/how-to/trainers.md."
     },
     footer = {
       "",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     description = {
       "Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX.",
       "LoRA adapters are merged, but for peft. A model that the format cannot hold exactly is refused."
-          + " See docs/export.md."
+          + " See docs/reference/export.md."
     },
     footer = {
       "",

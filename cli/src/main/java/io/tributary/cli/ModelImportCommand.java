@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
       "It reads a Hugging Face directory of a BERT, GPT-2 or Llama model (config.json,"
           + " model.safetensors, tokenizer.json), an ONNX file of a BERT model with its"
           + " tokenizer.json beside it, or a jar with both. It also copies a model directory of"
-          + " Tributary's. See docs/pretrained.md."
+          + " Tributary's. See docs/how-to/fine-tuning.md."
     },
     footer = {
       "",

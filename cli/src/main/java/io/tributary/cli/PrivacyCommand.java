@@ -163,7 +163,7 @@ final class PrivacyCommand extends Noun {
       name = "audit",
       description = {
         "Measure a lower bound of a job's epsilon, and compare it with the accountant's.",
-        "1,000 invented records (canaries) go through a site's private steps. The exit code is 1 if more leaks than the accountant allows. See docs/attacks.md."
+        "1,000 invented records (canaries) go through a site's private steps. The exit code is 1 if more leaks than the accountant allows. See docs/reference/attacks.md."
       },
       footer = {"", "Example:", "  tributary privacy audit --job examples/attacks/audit.yaml"})
   static final class Audit extends Verb {

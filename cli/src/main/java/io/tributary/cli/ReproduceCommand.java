@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Reproduce a published table by simulation, and print the paper's figures beside ours. The"
           + " exit code is 1 if one of ours misses the wanted range.",
-      "After a kill, the same command goes on. See docs/reproduced.md."
+      "After a kill, the same command goes on. See docs/reference/reproduced.md."
     },
     footer = {
       "",

@@ -76,7 +76,7 @@ import picocli.CommandLine.ScopeType;
       "Run a job with virtual sites in this process: the real coordinator, ledger, update pipeline"
           + " and trainers, without sockets and without waiting.",
       "The same job, seed, sites and data give the same model as a real federation, whatever the"
-          + " number of workers. See docs/simulation.md."
+          + " number of workers. See docs/reference/simulation.md."
     },
     footer = {
       "",
@@ -179,7 +179,7 @@ final class SimulateCommand extends Verb {
       arity = "1..*",
       parameterConsumer = AllTheRest.class,
       description =
-          "For model.external: the command of a trainer in any language. It must be the last option. For Python, see docs/python.md.")
+          "For model.external: the command of a trainer in any language. It must be the last option. For Python, see docs/how-to/python.md.")
   private List<String> trainer;
 
   /** A trainer's options are not ours. */
@@ -211,7 +211,7 @@ final class SimulateCommand extends Verb {
       description =
           "How texts or rows are dealt: "
               + Partition.KINDS
-              + ". See docs/simulation.md."
+              + ". See docs/reference/simulation.md."
               + " Default: iid, or by-file for texts without --sites.")
   private String partition;
 
@@ -362,7 +362,7 @@ final class SimulateCommand extends Verb {
         address == null || cluster.map(Cluster::address).equals(Optional.of(address)),
         cluster.isEmpty()
             ? "--cluster needs Spark: start it by bin/tributary or spark-submit, as"
-                + " docs/simulation.md says"
+                + " docs/reference/simulation.md says"
             : "spark-submit --master says where the cluster is: leave out --cluster");
     Usage.require(
         cluster.isEmpty() || workers == null,

@@ -32,7 +32,7 @@ import picocli.CommandLine.Unmatched;
       "Simulate a job with every combination of some values and several seeds. Prints mean and"
           + " standard deviation of each, writes a plot, and prints the best one as a job.",
       "After a kill, the same command goes on. With more values or seeds it runs only the new ones. See"
-          + " docs/simulation.md."
+          + " docs/reference/simulation.md."
     },
     footer = {
       "",

@@ -39,7 +39,7 @@ class BillOfMaterialsTest {
   @Test
   void theNextBaselineHasThePackagesThatTheManualPromises() throws IOException {
     List<String> promised =
-        Files.readString(ROOT.resolve("docs/api.md"))
+        Files.readString(ROOT.resolve("docs/reference/api.md"))
             .lines()
             .dropWhile(line -> !line.startsWith("| module | public packages"))
             .takeWhile(line -> line.startsWith("|"))

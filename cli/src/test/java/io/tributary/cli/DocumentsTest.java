@@ -30,7 +30,7 @@ class DocumentsTest {
 
   @Test
   void everyCrashMomentHasItsRecovery() throws IOException {
-    String durability = Files.readString(DOCS.resolve("durability.md"));
+    String durability = Files.readString(DOCS.resolve("design/durability.md"));
     for (CrashMoment moment : CrashMoment.values()) {
       assertThat(durability.lines().filter(line -> line.startsWith("| " + moment + " |")))
           .as("row of %s", moment)
@@ -73,7 +73,7 @@ class DocumentsTest {
 
   @Test
   void everyChoiceOfAModelIsListed() throws IOException {
-    String models = Files.readString(DOCS.resolve("models.md"));
+    String models = Files.readString(DOCS.resolve("reference/models.md"));
     Map<String, Enum<?>[]> choices =
         Map.of(
             "Position", PositionRules.Kind.values(),
@@ -109,7 +109,7 @@ class DocumentsTest {
 
   @Test
   void everyPresetIsListedWithItsParameters() throws IOException {
-    String models = Files.readString(DOCS.resolve("models.md"));
+    String models = Files.readString(DOCS.resolve("reference/models.md"));
     for (String name : ModelPresets.names()) {
       long count = ModelPresets.config(name).layout().parameterCount();
       assertThat(models).contains(String.format(Locale.ROOT, "| `%s` | %,d |", name, count));

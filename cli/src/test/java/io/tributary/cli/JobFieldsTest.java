@@ -27,12 +27,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * {@code docs/jobs.md} has a row for every field of a job, {@code docs/strategies.md} one for every
- * parameter of a rule or an optimizer, and their examples are read.
+ * {@code docs/reference/jobs.md} has a row for every field of a job, {@code
+ * docs/reference/algorithms.md} one for every parameter of a rule or an optimizer, and their
+ * examples are read.
  */
 class JobFieldsTest {
-  private static final Path DOCUMENT = Path.of("..", "docs", "jobs.md");
-  private static final Path ALGORITHMS = Path.of("..", "docs", "strategies.md");
+  private static final Path DOCUMENT = Path.of("..", "docs", "reference/jobs.md");
+  private static final Path ALGORITHMS = Path.of("..", "docs", "reference/algorithms.md");
   private static final Pattern ROW =
       Pattern.compile("\\| `([a-z0-9.-]+)` \\| [^|]+ \\| (`.+`) \\| [^|]+ \\|");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");

@@ -98,7 +98,7 @@ class MoreDataTest extends ExampleFederation {
   @Test
   void aQueryBecomesAPredictionAndABadOneSaysWhy() throws Exception {
     federate("database");
-    assertThat(Files.readString(Path.of("../docs/data.md")))
+    assertThat(Files.readString(Path.of("../docs/reference/data.md")))
         .contains(Files.readString(directory.resolve("patients.sql")));
     start("north", "south");
     assertThat(train().scores().r2()).isGreaterThan(0.6);

@@ -266,7 +266,9 @@ class SweepTest {
       assertThat(recipes).hasSize(5);
       for (Path each : recipes) {
         String name = each.getFileName().toString();
-        assertThat(Path.of("..", "docs", "reproduced.md")).content().contains("reproduce " + name);
+        assertThat(Path.of("..", "docs", "reference/reproduced.md"))
+            .content()
+            .contains("reproduce " + name);
         Recipe recipe = ConfigReader.readYaml(each.resolve("table.yaml"), Recipe.class);
         for (Recipe.Row row : recipe.rows()) {
           assertThat(SimulateCommand.of(recipe.options(row, each, directory)).needingConsent())

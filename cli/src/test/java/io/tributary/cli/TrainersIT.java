@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * One network computed by two frameworks in one federation, over real TLS: the example of
- * docs/trainers.md, whose scripts need a python3 with NumPy (and PyTorch for one of them).
+ * docs/how-to/trainers.md, whose scripts need a python3 with NumPy (and PyTorch for one of them).
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")

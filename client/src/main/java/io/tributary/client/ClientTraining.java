@@ -114,7 +114,7 @@ final class ClientTraining {
     String run = used.isEmpty() ? null : used.get(digest(weights));
     if (run != null) {
       throw new TaskRefusedException(
-          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: end this job by `job stop`, then start from other weights (`job clone --from-head`), add noise, or let the site set policy.repeat-masked. See Repeats in docs/privacy.md"
+          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: end this job by `job stop`, then start from other weights (`job clone --from-head`), add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
               .formatted(run));
     }
   }

@@ -24,11 +24,11 @@ import java.util.Map;
  * coordinator: {host: federation.example.org, port: 7443}
  * tls: {certificate: site.pem, key: site.key, ca: ca.pem}
  * home: state          # this process's own directory
- * data: texts          # a directory of UTF-8 text files, or what docs/data.md says
+ * data: texts          # a directory of UTF-8 text files, or what docs/reference/data.md says
  * tokenizer: tokenizer.json                # optional: for jobs that are not byte-level
  * policy: {max-model-bytes: 1073741824, max-steps-per-task: 10000000}   # optional
  * training: {threads: 2, steps: 50}        # optional; steps if the job leaves them to its sites
- * engine: pytorch                          # optional: docs/gpu.md
+ * engine: pytorch                          # optional: docs/how-to/gpu.md
  * reconnect: {first-millis: 500, longest-millis: 30000}                 # optional
  * trainers: [{program: net.json, kind: multi-layer-network, data: {path: numbers.csv}}]  # optional
  * }</pre>

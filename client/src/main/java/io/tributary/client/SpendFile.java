@@ -50,7 +50,7 @@ final class SpendFile {
   private static final int SECRET_BYTES = 32;
   private static final String NOTHING = "0".repeat(64);
 
-  /** One release; each kind has its own fields: docs/privacy.md. */
+  /** One release; each kind has its own fields: docs/reference/privacy.md. */
   record Line(
       String kind,
       String run,

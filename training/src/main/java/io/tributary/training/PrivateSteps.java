@@ -16,7 +16,7 @@ import java.util.function.LongConsumer;
 
 /**
  * One private task: training or evaluation under a key of its own. All that it returns has its
- * noise. docs/privacy.md has the formulas.
+ * noise. docs/reference/privacy.md has the formulas.
  */
 public final class PrivateSteps {
   /** Units of a noisy sum of losses in one nat. */

@@ -160,7 +160,7 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
   }
 
   private void sayOwnTexts() {
-    say("%nTo fine-tune on your own texts (docs/pretrained.md), write job.yaml:");
+    say("%nTo fine-tune on your own texts (docs/how-to/fine-tuning.md), write job.yaml:");
     say(
         "  name: mine%n  rounds: 10%n  model: {from: %s, tuning: {kind: lora}}",
         pretrainedModel().name());

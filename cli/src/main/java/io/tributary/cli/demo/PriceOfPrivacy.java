@@ -120,7 +120,7 @@ public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds
           row.seconds());
     }
     LiveLine.finish();
-    demo.say("A smaller epsilon protects each record better: docs/privacy.md.");
+    demo.say("A smaller epsilon protects each record better: docs/reference/privacy.md.");
     return new PriceOfPrivacy(score, rows, featureSeconds);
   }
 

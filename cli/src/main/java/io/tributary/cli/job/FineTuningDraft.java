@@ -58,7 +58,7 @@ public final class FineTuningDraft {
     requireValid(jobName, classes, sites == null ? 2 : sites);
     return """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
-        # Add the classes that other sites may have. All keys: docs/pretrained.md
+        # Add the classes that other sites may have. All keys: docs/how-to/fine-tuning.md
         name: %s
         rounds: 10
         model: {from: %s, tuning: {kind: lora}}

@@ -165,7 +165,7 @@ public record DataSource(
             : database != null ? DataFormat.SQL : resize != null ? DataFormat.IMAGES : null;
     if ((format == DataFormat.SQL) != (database != null)) {
       throw new IllegalArgumentException(
-          "a query needs both in the site's file: data.path, a file that ends in .sql, and data.database (docs/data.md)");
+          "a query needs both in the site's file: data.path, a file that ends in .sql, and data.database (docs/reference/data.md)");
     }
     if (format == DataFormat.SQL || format == DataFormat.IMAGES) {
       refuseUnused("text", text, format, "csv and json-lines");

@@ -31,7 +31,7 @@ record EngineChoice(String device, String words, boolean amiss) {
             : trials.pyTorch(rules, device);
     if (!trial.passed()) {
       throw failed(
-          "engine is %s, with engine.python %s and engine.device %s, but %s. See docs/gpu.md"
+          "engine is %s, with engine.python %s and engine.device %s, but %s. See docs/how-to/gpu.md"
               .formatted(rules.kind(), rules.python(), device, trial.words()));
     }
     return new EngineChoice(device, "pytorch: " + trial.words(), false);
@@ -76,7 +76,7 @@ record EngineChoice(String device, String words, boolean amiss) {
     }
     if (trials.dl4jHasCuda()) {
       throw failed(
-          "engine is auto, but no engine works on %s, and this build for CUDA cannot train on the CPU. PyTorch: %s. DL4J: %s. See docs/gpu.md"
+          "engine is auto, but no engine works on %s, and this build for CUDA cannot train on the CPU. PyTorch: %s. DL4J: %s. See docs/how-to/gpu.md"
               .formatted(card.name(), pyTorch.words(), dl4j.words()));
     }
     return new EngineChoice(

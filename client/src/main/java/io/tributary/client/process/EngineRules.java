@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * What computes a site's models of texts and pictures: {@code engine} in the site's file. It is the
- * kind alone, or a group of keys (docs/gpu.md).
+ * kind alone, or a group of keys (docs/how-to/gpu.md).
  *
  * @param kind default dl4j, which takes no other key
  * @param python that has PyTorch: a path, or a name along PATH; default python3

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A trainer in any language: a child process that reads and writes lines of JSON, and hands
- * parameters over in two files. docs/trainer-protocol.md has every message.
+ * parameters over in two files. docs/reference/trainer-protocol.md has every message.
  *
  * <pre>
  *   (none) ──► started ──► greeted ──► planned ──► training | evaluating ──► planned ...
@@ -300,7 +300,7 @@ public final class ProcessTrainer implements LocalTrainer {
                   control);
           if (site != null && site.noise() != null && !Boolean.TRUE.equals(said.noisy())) {
             throw new TaskRefusedException(
-                "its trainer does not add the noise of --partition noise:S, as docs/trainer-protocol.md asks");
+                "its trainer does not add the noise of --partition noise:S, as docs/reference/trainer-protocol.md asks");
           }
           planned = job;
           plan = new LocalPlan(said.examples(), said.steps(), said.heldOut());

@@ -6,7 +6,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import java.nio.file.Path;
 
-/** The example of docs/trainers.md. */
+/** The example of docs/how-to/trainers.md. */
 public final class IrisJobs {
   public static final Path IRIS = Path.of("..", "examples", "iris");
 

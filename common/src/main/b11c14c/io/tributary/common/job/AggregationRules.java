@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How the updates of a round become one; see {@code docs/strategies.md} for when to use which.
+ * How the updates of a round become one; see {@code docs/reference/algorithms.md} for when to use
+ * which.
  *
  * @deprecated Kept for release b11c14c. Use {@link io.tributary.common.algorithm.AggregationRules}.
  */

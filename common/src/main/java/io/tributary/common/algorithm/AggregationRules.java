@@ -9,7 +9,7 @@ import java.util.Map;
 
 /**
  * How the updates of a round become one: the job's {@code aggregation}, a rule with its parameters.
- * See {@code docs/strategies.md} for when to use which.
+ * See {@code docs/reference/algorithms.md} for when to use which.
  *
  * <p>A parameter that its rule does not use is an error, so that no job seems to have a protection
  * that is not there.

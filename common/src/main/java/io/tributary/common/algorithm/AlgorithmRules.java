@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.tributary.common.config.Kinds;
 
 /**
- * The job's {@code algorithm}: a name with its parameters. See {@code docs/strategies.md} for when
- * to use which.
+ * The job's {@code algorithm}: a name with its parameters. See {@code docs/reference/algorithms.md}
+ * for when to use which.
  *
  * @param name default {@link FedAvg}
  */

@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
  *     #STEPS} steps. Of a language model with a target, one number: the tokens that it had right
  * @param sums of a regression, in scaled units: of the squared errors, the labels, the squared
  *     labels
- * @param ranks of a classifier: its examples by their log-odds, as docs/protocol.md has them; empty
- *     from an older site
+ * @param ranks of a classifier: its examples by their log-odds, as docs/reference/protocol.md has
+ *     them; empty from an older site
  */
 public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ranks) {
   /** Of a model that is evaluated by its loss alone. */

@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * What a job promises of each record at each site: docs/privacy.md.
+ * What a job promises of each record at each site: docs/reference/privacy.md.
  *
  * @param protect default none
  * @param epsilon of the whole job

@@ -45,7 +45,7 @@ public record Feature(
 
   /** What to do about columns without a fitting scaling. */
   public static final String SCALING_ADVICE =
-      "`tributary job new --from-statistics JOB` finds the scaling over all sites (docs/data.md)";
+      "`tributary job new --from-statistics JOB` finds the scaling over all sites (docs/reference/data.md)";
 
   /** The warning for inputs whose ranges, by name, lie a hundred times apart. */
   public static Optional<String> unscaled(Map<String, Double> ranges) {

@@ -5,7 +5,7 @@ import io.tributary.common.model.NormRules.Place;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The models that have a name; {@code docs/models.md} lists them. */
+/** The models that have a name; {@code docs/reference/models.md} lists them. */
 public final class ModelPresets {
   /** The tokenizer of all-MiniLM-L6-v2. */
   private static final String MINILM_TOKENIZER =

@@ -82,7 +82,7 @@ final class TransformerLayout {
         throw new IllegalArgumentException(
             "model.tuning.targets has "
                 + missing.get(0)
-                + " but this model has no such linear layer: see its tensors in docs/models.md");
+                + " but this model has no such linear layer: see its tensors in docs/reference/models.md");
       }
     }
     if (count[0] > Integer.MAX_VALUE) {

@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * HTTP on loopback for a coordinator or a client: the live page, metrics, health, and whatever else
- * its owner answers. docs/watching.md lists the paths.
+ * its owner answers. docs/how-to/watching.md lists the paths.
  *
  * <pre>
  * HOME/admin-token   may do everything; new at each start. It signs the one-time codes of links

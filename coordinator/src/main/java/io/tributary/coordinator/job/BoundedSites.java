@@ -84,7 +84,7 @@ public final class BoundedSites {
                 streak.counted().weight() * streak.counted().factor() < streak.claimed() / 2.0;
             LOG.atLevel(halved ? Level.WARN : Level.INFO)
                 .log(
-                    "job={} site={} {}. It is much larger than the others, has other data, or lies: see docs/strategies.md",
+                    "job={} site={} {}. It is much larger than the others, has other data, or lies: see docs/reference/algorithms.md",
                     job.runId(),
                     site,
                     streak.sentence());

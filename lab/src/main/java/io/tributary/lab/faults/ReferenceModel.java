@@ -196,7 +196,7 @@ final class ReferenceModel implements FakeTrainer.Audience {
     return CounterRandom.deriveSeed(before, value);
   }
 
-  /** The whole numbers of a masked update, by the formula of docs/protocol.md. */
+  /** The whole numbers of a masked update, by the formula of docs/reference/protocol.md. */
   long[] counted(SiteName site, int round, float[] delta) {
     CounterRandom dice =
         new CounterRandom(

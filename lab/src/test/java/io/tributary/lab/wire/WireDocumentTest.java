@@ -49,10 +49,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/protocol.md forbids is answered as it says: each sent as bytes over a plain socket. */
+/**
+ * What docs/reference/protocol.md forbids is answered as it says: each sent as bytes over a plain
+ * socket.
+ */
 @Timeout(300)
 class WireDocumentTest {
-  private static final Path DOCUMENT = Path.of("..", "docs", "protocol.md");
+  private static final Path DOCUMENT = Path.of("..", "docs", "reference/protocol.md");
   private static final Envelope HELLO =
       Envelope.newBuilder()
           .setHello(Hello.newBuilder().addProtocolVersions(1).setSiteName("raw"))

@@ -32,8 +32,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * docs/protocol.md is enough to write a site: one in plain Python, written from it, works beside a
- * Java site over real TLS, and is killed at each moment of an upload without changing a bit.
+ * docs/reference/protocol.md is enough to write a site: one in plain Python, written from it, works
+ * beside a Java site over real TLS, and is killed at each moment of an upload without changing a
+ * bit.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 
 /**
  * Attacks and defences in a researcher's own files: a Java class that is compiled here, or a Python
- * script that runs as a process. docs/attacks.md says what each is asked. They are the user's own
- * programs, and run with all of the user's rights.
+ * script that runs as a process. docs/reference/attacks.md says what each is asked. They are the
+ * user's own programs, and run with all of the user's rights.
  */
 public final class Extensions {
   private static final long LONGEST_SECONDS = 600;

@@ -104,8 +104,8 @@ public record Recording(
   }
 
   /**
-   * The same as files for another process, as docs/attacks.md describes them; returns their
-   * directory.
+   * The same as files for another process, as docs/reference/attacks.md describes them; returns
+   * their directory.
    */
   public Path files() throws IOException {
     Path index = directory.resolve("recording.json");

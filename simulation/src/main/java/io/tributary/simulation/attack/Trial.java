@@ -214,7 +214,7 @@ public final class Trial {
         || answer.length != length
         || !DoubleStream.of(answer).allMatch(Double::isFinite)) {
       throw UserErrorException.failed(
-          "the attack \"%s\" gave %s numbers on %s, but must give %s finite ones: see docs/attacks.md"
+          "the attack \"%s\" gave %s numbers on %s, but must give %s finite ones: see docs/reference/attacks.md"
               .formatted(attack.name(), answer == null ? 0 : answer.length, corpus.name(), length));
     }
     return switch (question) {

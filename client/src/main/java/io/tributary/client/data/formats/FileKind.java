@@ -43,7 +43,7 @@ enum FileKind {
   SQLITE(
       "SQLite format 3\\x00",
       "an SQLite database",
-      "read it with a query (docs/data.md), or export the table as CSV"),
+      "read it with a query (docs/reference/data.md), or export the table as CSV"),
   ACCESS("\\x00\\x01\\x00\\x00Standard ", "an Access database", "export the table as .xlsx or CSV"),
   ARROW("ARROW1\\x00|FEA1\\x00", "an Arrow (Feather) file", "export it as Parquet or CSV"),
   HDF("\\x89HDF|MATLAB \\d\\.\\d MAT-file", "an HDF5 or MATLAB file", "export the table as CSV"),
@@ -57,7 +57,7 @@ enum FileKind {
   IMAGE(
       "\\x89PNG|\\xff\\xd8\\xff|II\\*\\x00|MM\\x00\\*|.{128}DICM\\x02",
       "an image",
-      "keep images in folders of their own (docs/images.md)"),
+      "keep images in folders of their own (docs/reference/images.md)"),
   ARCHIVE(
       "BZh\\d1AY&SY|\\xfd7zXZ|7z\\xbc\\xaf|Rar!\\x1a|\\x28\\xb5\\x2f\\xfd|.{256}\\x00ustar",
       "an archive (tar, bzip2, xz, zstd, 7z or rar)",
