@@ -11,9 +11,16 @@ import java.util.List;
  * @param alpha lora: the product of the two is scaled by alpha ÷ rank; default 2 · rank
  * @param targets lora: names of linear layers as in {@code attention.input}; default that one
  * @param freezeEmbeddings full: whether token and position embeddings stay; default false
+ * @param freezeA lora: true keeps the first matrix at its random start (FFA-LoRA: Sun et al.,
+ *     2024), so that the mean of the sites' adapters is exact; null otherwise
  */
 public record TuningRules(
-    Kind kind, Integer rank, Double alpha, List<String> targets, Boolean freezeEmbeddings) {
+    Kind kind,
+    Integer rank,
+    Double alpha,
+    List<String> targets,
+    Boolean freezeEmbeddings,
+    Boolean freezeA) {
   /** Everything is trained. */
   public static final TuningRules FULL = new TuningRules(null, null, null, null, null);
 
@@ -76,12 +83,31 @@ public record TuningRules(
       Checks.absent("model.tuning.rank", rank, "tuning.kind lora");
       Checks.absent("model.tuning.alpha", alpha, "tuning.kind lora");
       Checks.absent("model.tuning.targets", targets, "tuning.kind lora");
+      Checks.absent("model.tuning.freeze-a", freezeA, "tuning.kind lora");
     }
+    freezeA = Boolean.TRUE.equals(freezeA) ? freezeA : null; // one job, one digest
+
     if (kind == Kind.FULL) {
       freezeEmbeddings = freezeEmbeddings != null && freezeEmbeddings;
     } else {
       Checks.absent("model.tuning.freeze-embeddings", freezeEmbeddings, "tuning.kind full");
     }
+  }
+
+  /** Rules that train both matrices of an adapter. */
+  public TuningRules(
+      Kind kind, Integer rank, Double alpha, List<String> targets, Boolean freezeEmbeddings) {
+    this(kind, rank, alpha, targets, freezeEmbeddings, null);
+  }
+
+  /** Whether the first matrix of each adapter stays as it starts. */
+  public boolean freezesA() {
+    return freezeA != null;
+  }
+
+  /** The same adapters with A frozen. */
+  public TuningRules withFrozenA() {
+    return new TuningRules(kind, rank, alpha, targets, freezeEmbeddings, true);
   }
 
   /** Adapters on these layers. */
