@@ -123,6 +123,10 @@ public final class StartingWeights implements WeightStream, Closeable {
     requireEqual("tokenizer", model.tokenizer(), source.tokenizer());
     requireEqual("stack", model.stack(), source.stack());
     if (model instanceof TransformerConfig wanted && source instanceof TransformerConfig found) {
+      if (wanted.base() != null
+          && wanted.tuning().kind() == found.tuning().kind()) { // B means nothing beside another A
+        requireEqual("tuning.freeze-a", wanted.tuning().freezesA(), found.tuning().freezesA());
+      }
       requireEqual("heads", wanted.heads(), found.heads());
       requireEqual("position.kind", wanted.position().kind(), found.position().kind());
       requireEqual("position.base", wanted.position().base(), found.position().base());

@@ -240,7 +240,7 @@ final class TransformerLayout {
       sink.tensor(
           ModelTensors.loraDown(name),
           new Initializer.Normal(1 / StrictMath.sqrt(in)),
-          true,
+          !tuning.freezesA(),
           in,
           rank);
       sink.tensor(ModelTensors.loraUp(name), ZEROS, true, rank, out);

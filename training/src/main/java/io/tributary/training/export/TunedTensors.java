@@ -1,5 +1,6 @@
 package io.tributary.training.export;
 
+import io.tributary.common.model.FrozenAdapters;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
@@ -28,8 +29,8 @@ final class TunedTensors {
   TunedTensors(Checkpoint base, TransformerConfig config, float[] weights) {
     this.base = base;
     this.config = config;
-    this.trained = config.layout();
-    this.weights = weights;
+    this.trained = FrozenAdapters.completed(config);
+    this.weights = FrozenAdapters.completed(trained, weights);
     this.parts = base.parts(base.whole(config));
   }
 

@@ -68,7 +68,9 @@ final class Linear {
       products.large(narrow, byY, Turn.FIRST, 1, true, up.gradient());
       products.large(
           byY, up.value(), Turn.SECOND, scale, false, narrow); // from here on its gradient
-      products.large(input, narrow, Turn.FIRST, 1, true, down.gradient());
+      if (down.gradient() != null) {
+        products.large(input, narrow, Turn.FIRST, 1, true, down.gradient());
+      }
       products.large(narrow, down.value(), Turn.SECOND, 1, true, byX);
     }
     return byX;

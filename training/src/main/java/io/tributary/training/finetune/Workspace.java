@@ -1,9 +1,12 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.FrozenAdapters;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -28,6 +31,7 @@ final class Workspace implements AutoCloseable {
   private final FrozenWeights frozen;
   private final Map<String, Weight> weights = new HashMap<>();
   private final Map<String, Matrix> activations = new HashMap<>();
+  private final List<Matrix> frozenAdapters = new ArrayList<>();
   private boolean closed;
 
   Workspace(TransformerConfig config, Products products) {
@@ -39,6 +43,14 @@ final class Workspace implements AutoCloseable {
       for (TensorSpec tensor : config.wholeLayout().tensors()) {
         if (tensor.trainable()) {
           weights.put(tensor.name(), new Weight(Matrix.allocate(tensor), Matrix.allocate(tensor)));
+        } else if (FrozenAdapters.includes(tensor)) {
+          Matrix down = Matrix.allocate(tensor);
+          frozenAdapters.add(down);
+          float[] values = FrozenAdapters.values(tensor);
+          for (int row = 0; row < down.rows; row++) {
+            down.put(row, values, row * down.columns);
+          }
+          weights.put(tensor.name(), new Weight(down, null));
         } else {
           weights.put(tensor.name(), new Weight(frozen.get(tensor.name()), null));
           products.frozen(frozen.get(tensor.name()));
@@ -123,6 +135,7 @@ final class Workspace implements AutoCloseable {
     }
     closed = true;
     activations.values().forEach(Matrix::free);
+    frozenAdapters.forEach(Matrix::free);
     for (Weight weight : weights.values()) {
       if (weight.gradient() != null) {
         weight.value().free();
