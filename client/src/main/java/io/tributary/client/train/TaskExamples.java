@@ -59,7 +59,8 @@ final class TaskExamples {
             new InfillingExamples(
                 tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
         case CLASSIFICATION -> labelled(job, model, texts);
-        case CUSTOM, REGRESSION, STATISTICS -> throw new IllegalStateException("refused above");
+        case CUSTOM, REGRESSION, STATISTICS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
+            throw new IllegalStateException("refused above");
       };
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);

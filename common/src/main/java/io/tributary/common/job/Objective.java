@@ -1,6 +1,5 @@
 package io.tributary.common.job;
 
-import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
@@ -14,14 +13,18 @@ public enum Objective {
   MASKED_LANGUAGE_MODEL,
   /** Tell which class a text or a row belongs to. */
   CLASSIFICATION,
-  /** Tell a number from a row. */
+  /** Tell a number from a row or a text. */
   REGRESSION,
   /** Write the spans that were cut from a text (span corruption: Raffel et al., T5, 2020). */
   INFILLING,
   /** Whatever an external network learns: its sites' trainers know. */
   CUSTOM,
   /** Nothing is learned: sites count and add columns of their tables. */
-  STATISTICS;
+  STATISTICS,
+  /** Tag each word of a text, which finds its entities. */
+  TOKEN_CLASSIFICATION,
+  /** Tell all the classes that a text belongs to. */
+  MULTI_LABEL;
 
   /** The one objective that a model's stack and head can learn. */
   public static Objective of(ModelConfig any) {
@@ -31,13 +34,17 @@ public enum Objective {
     if (!(any instanceof TextModelConfig model)) {
       return CUSTOM;
     }
-    if (model.head().kind() == HeadRules.Kind.CLASSIFICATION) {
-      return CLASSIFICATION;
-    }
-    return switch (model.stack()) {
-      case DECODER -> LANGUAGE_MODEL;
-      case ENCODER -> MASKED_LANGUAGE_MODEL;
-      case ENCODER_DECODER -> INFILLING;
+    return switch (model.head().kind()) {
+      case CLASSIFICATION -> CLASSIFICATION;
+      case TOKEN_CLASSIFICATION -> TOKEN_CLASSIFICATION;
+      case MULTI_LABEL -> MULTI_LABEL;
+      case REGRESSION -> REGRESSION;
+      case CAUSAL_LM, MASKED_LM ->
+          switch (model.stack()) {
+            case DECODER -> LANGUAGE_MODEL;
+            case ENCODER -> MASKED_LANGUAGE_MODEL;
+            case ENCODER_DECODER -> INFILLING;
+          };
     };
   }
 

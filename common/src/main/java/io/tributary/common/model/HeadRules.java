@@ -8,7 +8,8 @@ import io.tributary.common.config.Checks;
  * @param kind default causal-lm
  * @param tied language models: whether the head is the token embedding, transposed; default true
  * @param pooling classification: which vector stands for the sequence; default mean
- * @param classes classification: how many; in a job it follows from the names of the classes
+ * @param classes the logits of a head that is no language model's; in a job they follow from the
+ *     names of the classes
  * @param predictedTokens causal-lm: how many next tokens each position predicts, each further one
  *     by a block of its own (Gloeckle et al., "Better and faster large language models via
  *     multi-token prediction", 2024); default 1
@@ -30,7 +31,18 @@ public record HeadRules(
     /** The token behind each mask (Devlin et al., 2019). */
     MASKED_LM,
     /** The class of the sequence. */
-    CLASSIFICATION;
+    CLASSIFICATION,
+    /** A tag for each word, such as those that mark entities. */
+    TOKEN_CLASSIFICATION,
+    /** For each class, whether the sequence has it. */
+    MULTI_LABEL,
+    /** One number for the sequence. */
+    REGRESSION;
+
+    /** Whether it answers with tokens. */
+    public boolean languageModel() {
+      return this == CAUSAL_LM || this == MASKED_LM;
+    }
 
     @Override
     public String toString() {
@@ -59,10 +71,18 @@ public record HeadRules(
   /** Fills defaults and checks that every value belongs to the kind. */
   public HeadRules {
     kind = kind == null ? Kind.CAUSAL_LM : kind;
-    if (kind == Kind.CLASSIFICATION) {
+    if (!kind.languageModel()) {
       Checks.absent("model.head.tied", tied, "head.kind causal-lm and masked-lm");
+      if (kind != Kind.CLASSIFICATION && pooling != Pooling.FAMILY) {
+        throw new IllegalArgumentException(
+            "model.head.kind is %s, which needs a pretrained model: state model.from and objective: %s"
+                .formatted(kind, kind));
+      }
       pooling = pooling == null ? Pooling.MEAN : pooling;
-      if (classes != null) {
+      if (kind == Kind.REGRESSION) {
+        classes = classes == null ? 1 : classes;
+        Checks.range("model.head.classes", classes, 1, 1);
+      } else if (classes != null) {
         Checks.range("model.head.classes", classes, 2, MAX_CLASSES);
       }
     } else {
@@ -95,6 +115,21 @@ public record HeadRules(
 
   /** Whether it answers with tokens. */
   public boolean languageModel() {
-    return kind != Kind.CLASSIFICATION;
+    return kind.languageModel();
+  }
+
+  /** The head that transformers puts on a base model's family, with so many logits. */
+  public static HeadRules ofFamily(Kind kind, int outputs) {
+    return new HeadRules(kind, null, Pooling.FAMILY, outputs, null);
+  }
+
+  /** Whether it answers at each position, and not once for a sequence. */
+  public boolean perToken() {
+    return languageModel() || kind == Kind.TOKEN_CLASSIFICATION;
+  }
+
+  /** Whether a target is one real number for each logit, and not the index of a logit. */
+  public boolean realTargets() {
+    return kind == Kind.MULTI_LABEL || kind == Kind.REGRESSION;
   }
 }

@@ -1,6 +1,5 @@
 package io.tributary.training.engine;
 
-import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
@@ -15,7 +14,8 @@ import java.util.Arrays;
  *
  * <p>Target slots, by head: a language model has one for each row (sequence · T + position); one
  * that predicts k tokens has k times as many, all rows' next tokens first, then all rows' tokens
- * after the next, and so on; a classifier has one for each sequence.
+ * after the next, and so on; a tagger has one for each row, and the other heads one for each
+ * sequence.
  */
 public final class TokenBatch {
   /** A slot that is not asked for: it counts in neither loss nor gradient. */
@@ -28,6 +28,8 @@ public final class TokenBatch {
   private final int[] sources;
   private final boolean[] sourcePresent;
   private final int[] targets;
+  private final byte[] types;
+  private final float[][] values; // by sequence
 
   /**
    * Creates a batch for a model that predicts one next token at each position.
@@ -51,6 +53,8 @@ public final class TokenBatch {
     this.sources = new int[sequences * sourceLength];
     this.sourcePresent = new boolean[sequences * sourceLength];
     this.targets = new int[targetSlots];
+    this.types = new byte[sequences * length];
+    this.values = new float[sequences][];
     clear();
   }
 
@@ -63,7 +67,7 @@ public final class TokenBatch {
 
   /** Number of answers that a model gives to B sequences. */
   public static int targetSlots(TextModelConfig config, int sequences) {
-    if (config.head().kind() == HeadRules.Kind.CLASSIFICATION) {
+    if (!config.head().perToken()) {
       return sequences;
     }
     int rows = Math.multiplyExact(sequences, config.contextLength());
@@ -79,6 +83,8 @@ public final class TokenBatch {
     Arrays.fill(sources, 0);
     Arrays.fill(sourcePresent, false);
     Arrays.fill(targets, NO_TARGET);
+    Arrays.fill(types, (byte) 0);
+    Arrays.fill(values, null);
   }
 
   /**
@@ -128,6 +134,27 @@ public final class TokenBatch {
   /** Sets a classifier's answer, or {@link #NO_TARGET}. */
   public void setLabel(int sequence, int label) {
     targets[sequence] = label;
+  }
+
+  /** Sets a sequence's real targets, one for each logit. Its slot is asked for from then on. */
+  public void setValues(int sequence, float... wanted) {
+    targets[sequence] = 0;
+    values[sequence] = wanted.clone();
+  }
+
+  /** The real target of one logit of a slot; 0 if the slot has none. */
+  public float value(int slot, int output) {
+    return values[slot] == null ? 0 : values[slot][output];
+  }
+
+  /** Sets a token's type, by which BERT tells the second text of a pair from the first. */
+  public void setType(int sequence, int position, int type) {
+    types[sequence * length + position] = (byte) type;
+  }
+
+  /** Token type of a row; 0 unless it was set. */
+  public int type(int row) {
+    return types[row];
   }
 
   /** B. */

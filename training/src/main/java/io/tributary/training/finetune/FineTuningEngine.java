@@ -2,11 +2,9 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
-import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
@@ -51,9 +49,11 @@ public final class FineTuningEngine implements LanguageModelEngine {
       for (List<Asked> slice : slices(batch, sequences, true)) {
         Matrix logits = head.forward(vectors, slice.stream().mapToInt(Asked::row).toArray());
         loss +=
-            crossEntropy(
+            Losses.sumAndGradient(
+                config.head(),
                 logits,
-                slice.stream().mapToInt(asked -> batch.target(asked.slot())).toArray(),
+                batch,
+                slice.stream().mapToInt(Asked::slot).toArray(),
                 1f / targets);
         head.backward(logits, byVectors);
       }
@@ -63,25 +63,6 @@ public final class FineTuningEngine implements LanguageModelEngine {
     }
     space.readGradient(gradient);
     return loss / targets;
-  }
-
-  /** Returns the sum of the losses, and turns the logits into share · (softmax − one-hot). */
-  private static double crossEntropy(Matrix logits, int[] targets, float share) {
-    double[] losses = new double[logits.rows];
-    ComputeThreads.splitRows(
-        logits.rows,
-        logits.columns,
-        (from, to) -> {
-          float[] values = new float[logits.columns];
-          for (int row = from; row < to; row++) {
-            logits.get(row, values);
-            float right = values[targets[row]];
-            losses[row] = Vectors.softmax(values, share, values.length) - right;
-            values[targets[row]] -= share;
-            logits.put(row, values);
-          }
-        });
-    return Arrays.stream(losses).reduce(0, Double::sum);
   }
 
   /** Slots without a token have zeros. */
@@ -136,7 +117,9 @@ public final class FineTuningEngine implements LanguageModelEngine {
         all.add(new ArrayList<>());
         rows = 0;
       }
-      all.get(all.size() - 1).add(new Sequence(index, tokens, rows, 0, null));
+      int first = index * batch.length();
+      int[] types = IntStream.range(first, first + tokens.length).map(batch::type).toArray();
+      all.get(all.size() - 1).add(new Sequence(index, tokens, types, rows, 0, null));
       rows += tokens.length;
     }
     return all;
@@ -147,7 +130,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
       TokenBatch batch, List<Sequence> sequences, boolean onlyTargets) {
     List<Asked> asked = new ArrayList<>();
     for (Sequence sequence : sequences) {
-      if (config.head().languageModel()) {
+      if (config.head().perToken()) {
         for (int i = 0; i < sequence.tokens().length; i++) {
           asked.add(new Asked(sequence.firstRow() + i, sequence.index() * batch.length() + i));
         }
