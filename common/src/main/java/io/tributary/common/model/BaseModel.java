@@ -14,10 +14,17 @@ import java.nio.file.Path;
  * @param digest SHA-256 of the file
  * @param bytes its length
  * @param pooler whether it has BERT's pooler; a classifier trains a new one if not
- * @param classifier whether it has a trained head for the job's classes
+ * @param classifier whether it has a trained head for the job's classes, or for masked tokens
+ * @param variant what is special in its family; null if nothing is
  */
 public record BaseModel(
-    String name, String revision, String digest, long bytes, boolean pooler, boolean classifier) {
+    String name,
+    String revision,
+    String digest,
+    long bytes,
+    boolean pooler,
+    boolean classifier,
+    BaseVariant variant) {
   /** The largest file: what the wire carries. */
   public static final long MAX_BYTES = 8L << 30;
 
@@ -38,6 +45,12 @@ public record BaseModel(
     }
     Checks.digest("model.base.digest", digest, "the SHA-256 of the base model's file");
     Checks.range("model.base.bytes", bytes, 1, MAX_BYTES);
+  }
+
+  /** A base model with plain blocks. */
+  public BaseModel(
+      String name, String revision, String digest, long bytes, boolean pooler, boolean classifier) {
+    this(name, revision, digest, bytes, pooler, classifier, null);
   }
 
   /** Where the file is, or would be, in a directory. */

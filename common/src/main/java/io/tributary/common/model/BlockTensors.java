@@ -17,6 +17,16 @@ public record BlockTensors(String prefix) {
     return prefix + ".attention.input";
   }
 
+  /** (s): norm of each head of queries. */
+  public String queryNorm() {
+    return prefix + ".attention.query-norm";
+  }
+
+  /** (s): norm of each head of keys. */
+  public String keyNorm() {
+    return prefix + ".attention.key-norm";
+  }
+
   /** Latent: (d, H·(s + r)): the queries, each head's plain part and then its rotary part. */
   public String attentionQuery() {
     return prefix + ".attention.query";

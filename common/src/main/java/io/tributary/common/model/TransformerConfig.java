@@ -170,7 +170,10 @@ public record TransformerConfig(
     Checks.range("model.heads", heads, 1, MAX_SIZE);
     Checks.range("model.feed-forward-width", feedForwardWidth, 1, MAX_SIZE);
     Checks.range("model.context-length", contextLength, 1, MAX_SIZE);
-    requireMultiple("model.width", width, "model.heads", heads);
+    if (variant().headWidth() == null) {
+      requireMultiple("model.width", width, "model.heads", heads);
+    }
+    Checks.range("the width of all heads", (long) heads * headWidth(), 1, MAX_SIZE);
     requireTokenizer(tokenizer);
     requireAttention();
     requirePosition();
@@ -270,7 +273,7 @@ public record TransformerConfig(
           "model.tuning.kind is head-only but the head is the token embedding: set"
               + " model.head.tied to false, or choose another tuning");
     }
-    if (tuning.kind() == TuningRules.Kind.BIAS_ONLY && !biases) {
+    if (tuning.kind() == TuningRules.Kind.BIAS_ONLY && !biases && !variant().inputBias()) {
       throw new IllegalArgumentException(
           "model.tuning.kind is bias-only but model.biases is false: choose lora");
     }
@@ -314,7 +317,17 @@ public record TransformerConfig(
 
   /** s, size of one attention head. */
   public int headWidth() {
-    return width / heads;
+    return variant().headWidth() == null ? width / heads : variant().headWidth();
+  }
+
+  /** H·s, the width of all queries; d unless the heads have a width of their own. */
+  public int attentionWidth() {
+    return heads * headWidth();
+  }
+
+  /** What is special in the base model's family; never null. */
+  public BaseVariant variant() {
+    return base == null || base.variant() == null ? BaseVariant.PLAIN : base.variant();
   }
 
   /** Number of heads that have keys and values of their own. */

@@ -99,7 +99,11 @@ final class TransformerLayout {
     sink.tensor(ModelTensors.TOKEN_EMBEDDING, normal, embeddings, config.vocabularySize(), width);
     if (config.position().kind() == PositionRules.Kind.LEARNED) {
       sink.tensor(
-          ModelTensors.POSITION_EMBEDDING, normal, embeddings, config.contextLength(), width);
+          ModelTensors.POSITION_EMBEDDING,
+          normal,
+          embeddings,
+          config.variant().firstPosition() + config.contextLength(),
+          width);
     }
     if (!config.norm().before()) {
       norm(ModelTensors.EMBEDDING_NORM, embeddings);
@@ -141,7 +145,7 @@ final class TransformerLayout {
 
   private void block(BlockTensors names, boolean cross) {
     int width = config.width();
-    int joined = config.heads() * config.headWidth();
+    int joined = config.attentionWidth();
     int shared = config.keyValueHeads() * config.headWidth();
     norm(names.attentionNorm(), trainsAll());
     if (config.attention().kind() == AttentionRules.Kind.LATENT) {
@@ -151,7 +155,12 @@ final class TransformerLayout {
       linear(names.attentionLatent(), normal, false, width, latent + rotary);
       linear(names.attentionLatentUp(), normal, false, latent, 2 * joined);
     } else {
-      linear(names.attentionInput(), normal, config.biases(), width, joined + 2 * shared);
+      boolean biased = config.biases() || config.variant().inputBias();
+      linear(names.attentionInput(), normal, biased, width, joined + 2 * shared);
+    }
+    if (config.variant().queryKeyNorm()) {
+      sink.tensor(ModelTensors.gain(names.queryNorm()), ONES, trainsAll(), config.headWidth());
+      sink.tensor(ModelTensors.gain(names.keyNorm()), ONES, trainsAll(), config.headWidth());
     }
     linear(names.attentionOutput(), residual, config.biases(), joined, width);
     if (cross) {

@@ -1,0 +1,41 @@
+package io.tributary.common.model;
+
+import io.tributary.common.config.Checks;
+
+/**
+ * Where a base model's family departs from the blocks that a job can choose for a new model.
+ *
+ * @param inputBias whether queries, keys and values have biases although nothing else has (Qwen2)
+ * @param queryKeyNorm whether each head of queries and keys passes an RMSNorm (Qwen3)
+ * @param headWidth null for width ÷ heads
+ * @param rotaryBands Llama 3's scaling of rotary positions, or null
+ * @param paddingPosition RoBERTa's padding token, which is also the row of its position; the other
+ *     tokens count from the next row. Null where they count from 0
+ * @param reluPooler whether the pooler ends in ReLU (DistilBERT), and not in tanh
+ */
+public record BaseVariant(
+    boolean inputBias,
+    boolean queryKeyNorm,
+    Integer headWidth,
+    RotaryBands rotaryBands,
+    Integer paddingPosition,
+    boolean reluPooler) {
+  /** That of BERT, GPT-2 and Llama 2. */
+  public static final BaseVariant PLAIN = new BaseVariant(false, false, null, null, null, false);
+
+  /** Checks the sizes. */
+  public BaseVariant {
+    if (headWidth != null) {
+      Checks.range("model.base.variant.head-width", headWidth, 1, TransformerConfig.MAX_SIZE);
+    }
+    if (paddingPosition != null) {
+      Checks.range(
+          "model.base.variant.padding-position", paddingPosition, 0, TransformerConfig.MAX_SIZE);
+    }
+  }
+
+  /** The row of the position embedding that belongs to a text's first token. */
+  public int firstPosition() {
+    return paddingPosition == null ? 0 : paddingPosition + 1;
+  }
+}
