@@ -20,6 +20,7 @@ final class Attention implements Mixer {
   private final TransformerConfig config;
   private final int layer;
   private final RotaryAngles angles;
+  private final QueryKeyNorm headNorm;
   private final int size;
   private final float scale;
 
@@ -28,6 +29,7 @@ final class Attention implements Mixer {
     this.config = space.config;
     this.layer = layer;
     this.angles = angles;
+    this.headNorm = new QueryKeyNorm(space, layer);
     this.size = config.headWidth();
     this.scale = (float) (1 / Math.sqrt(size));
   }
@@ -101,6 +103,7 @@ final class Attention implements Mixer {
 
   @Override
   public void forward(List<Sequence> sequences, Matrix x, Matrix y) {
+    headNorm.forward(x);
     angles.turn(sequences, x, 1);
     eachTile(
         sequences,
@@ -115,6 +118,7 @@ final class Attention implements Mixer {
     byX.clear();
     eachTile(sequences, x, tile -> tile.backward(x, byY, byX));
     angles.turn(sequences, byX, -1);
+    headNorm.backward(byX);
   }
 
   private int group() {
@@ -122,7 +126,9 @@ final class Attention implements Mixer {
   }
 
   private Matrix keysAndValues(Sequence sequence, Matrix packed) {
-    return sequence.of(packed).columns(config.width(), packed.columns - config.width());
+    return sequence
+        .of(packed)
+        .columns(config.attentionWidth(), packed.columns - config.attentionWidth());
   }
 
   /** Heads that share keys stay on one thread, because they add to one gradient. */

@@ -78,7 +78,8 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
             .sum();
     long trained = layout.trainableCount();
     long layer =
-        6L * model.width()
+        4L * model.width()
+            + (model.variant().queryKeyNorm() ? 4L : 2L) * model.attentionWidth()
             + 2L * model.keyValueHeads() * model.headWidth()
             + (model.feedForward().gated() ? 3L : 2L) * model.feedForwardWidth();
     long adapters = 4L * model.layers() * Objects.requireNonNullElse(model.tuning().rank(), 0);

@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.RotaryBands;
 import io.tributary.common.model.TransformerConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +56,10 @@ final class RotaryAngles {
       float[] angles = new float[2 * half];
       for (int i = 0; i < half; i++) {
         double angle = config.position().rotaryAngle(known.size(), i, 2 * half);
+        RotaryBands bands = config.variant().rotaryBands();
+        if (bands != null) {
+          angle /= bands.slowdown(config.position().rotaryAngle(1, i, 2 * half));
+        }
         angles[i] = (float) StrictMath.cos(angle);
         angles[half + i] = (float) StrictMath.sin(angle);
       }

@@ -30,7 +30,7 @@ final class Sublayer {
     this.norm = new Norm(space, layer, attends ? names.attentionNorm() : names.feedForwardNorm());
     this.first = new Linear(space, attends ? names.attentionInput() : names.feedForwardInput());
     this.second = new Linear(space, attends ? names.attentionOutput() : names.feedForwardOutput());
-    this.mixedWidth = attends ? space.config.width() : space.config.feedForwardWidth();
+    this.mixedWidth = attends ? space.config.attentionWidth() : space.config.feedForwardWidth();
   }
 
   /** (N, d) to (N, d); in place where the norm comes first. */
