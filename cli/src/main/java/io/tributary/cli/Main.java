@@ -165,27 +165,20 @@ public final class Main {
         .setCaseInsensitiveEnumValuesAllowed(true);
   }
 
+  /**
+   * The command {@code job} is the class {@code job.JobCommand}, and so on. It is found by name,
+   * because the nouns' packages depend on this one.
+   */
   private static Class<?> command(String noun) {
-    return switch (noun) {
-      case "certs" -> CertsCommand.class;
-      case "coordinator" -> CoordinatorCommand.class;
-      case "client" -> ClientCommand.class;
-      case "job" -> JobCommand.class;
-      case "site" -> SiteCommand.class;
-      case "log" -> LogCommand.class;
-      case "audit" -> AuditCommand.class;
-      case "privacy" -> PrivacyCommand.class;
-      case "predict" -> PredictCommand.class;
-      case "generate" -> GenerateCommand.class;
-      case "model" -> ModelCommand.class;
-      case "demo" -> DemoCommand.class;
-      case "simulate" -> SimulateCommand.class;
-      case "sweep" -> SweepCommand.class;
-      case "reproduce" -> ReproduceCommand.class;
-      case "doctor" -> DoctorCommand.class;
-      case "prepare" -> PrepareCommand.class;
-      default -> throw new IllegalArgumentException(noun + " is no command");
-    };
+    String name = Character.toUpperCase(noun.charAt(0)) + noun.substring(1) + "Command";
+    try {
+      return Class.forName(
+          String.join(".", Main.class.getPackageName(), noun, name),
+          false,
+          Main.class.getClassLoader());
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException("the command " + noun + " has no class", e);
+    }
   }
 
   private static int explain(

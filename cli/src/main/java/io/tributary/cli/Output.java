@@ -36,7 +36,8 @@ public final class Output {
     return print(spec.commandLine().getOut(), output, () -> Json.canonical(answer), text);
   }
 
-  static int print(
+  /** Prints JSON that the caller has written, or the text. */
+  public static int print(
       PrintWriter out, OutputFormat output, Supplier<String> json, Consumer<PrintWriter> text) {
     if (output == OutputFormat.JSON) {
       out.println(json.get());

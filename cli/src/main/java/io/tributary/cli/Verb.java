@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
 public abstract class Verb implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
-  final CommandLine commandLine() {
+  protected final CommandLine commandLine() {
     return spec.commandLine();
   }
 

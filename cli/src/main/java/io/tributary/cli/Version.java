@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.IVersionProvider;
 
 /** The version of this build, from the jar's manifest. */
-final class Version implements IVersionProvider {
-  static final String SOFTWARE = "tributary/" + number();
+public final class Version implements IVersionProvider {
+  public static final String SOFTWARE = "tributary/" + number();
 
   private static String number() {
     String version = Version.class.getPackage().getImplementationVersion();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.TemplateCommand;
+import io.tributary.cli.client.SystemdUnit;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.coordinator.CoordinatorConfig;

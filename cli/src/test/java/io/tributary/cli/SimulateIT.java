@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.cli.simulate.Study;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.examples.shakespeare.RoleSites;

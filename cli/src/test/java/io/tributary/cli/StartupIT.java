@@ -55,8 +55,8 @@ class StartupIT {
       throws IOException, InterruptedException {
     String archived = "source: shared objects file (top)";
     assertThat(loaded(DISTRIBUTION, "job", "--help"))
-        .anyMatch(line -> line.contains(" io.tributary.cli.JobCommand "))
-        .noneMatch(line -> line.contains(" io.tributary.cli.ModelCommand "))
+        .anyMatch(line -> line.contains(" io.tributary.cli.job.JobCommand "))
+        .noneMatch(line -> line.contains(" io.tributary.cli.model.ModelCommand "))
         .filteredOn(line -> line.contains(" io.tributary.cli.Job"))
         .isNotEmpty()
         .allMatch(line -> line.endsWith(archived));
@@ -64,7 +64,7 @@ class StartupIT {
     copy(DISTRIBUTION.resolve("bin"), moved.resolve("bin"));
     copy(DISTRIBUTION.resolve("lib"), moved.resolve("lib"));
     assertThat(loaded(moved, "job", "--help"))
-        .anyMatch(line -> line.contains(" io.tributary.cli.JobCommand "));
+        .anyMatch(line -> line.contains(" io.tributary.cli.job.JobCommand "));
   }
 
   @Test

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.cli.job.JobChanges;
 import io.tributary.cli.simulate.Recipe;
 import io.tributary.cli.simulate.Score;
+import io.tributary.cli.simulate.SimulateCommand;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Sha256;

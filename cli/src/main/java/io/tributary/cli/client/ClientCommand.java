@@ -1,0 +1,327 @@
+package io.tributary.cli.client;
+
+import io.tributary.cli.Noun;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.job.NextSteps;
+import io.tributary.cli.options.PageCommand;
+import io.tributary.cli.options.ParentWatch;
+import io.tributary.cli.options.SiteQuestion;
+import io.tributary.cli.privacy.PrivacyCommand;
+import io.tributary.cli.progress.Activity;
+import io.tributary.cli.progress.Latest;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.PageLink;
+import io.tributary.cli.progress.SiteLine;
+import io.tributary.client.AgentEnding;
+import io.tributary.client.Approvals;
+import io.tributary.client.ClientHost;
+import io.tributary.client.DataReport;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
+import io.tributary.client.TableReport;
+import io.tributary.client.UpdateExplanation;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.process.TorchTrainer;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.training.jobs.JobFiles;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code tributary client}: one site. */
+@Command(
+    name = "client",
+    description = "Join a federation, run a site, see what would leave it, approve jobs.")
+final class ClientCommand extends Noun {
+  ClientCommand() {
+    super(
+        JoinCommand.class,
+        Start.class,
+        Page.class,
+        ListJobs.class,
+        Explain.class,
+        Approve.class,
+        Refuse.class,
+        Data.class,
+        PrivacyCommand.Budget.class,
+        ClientRestoreCommand.class,
+        ReceiptsCommand.class);
+  }
+
+  /** {@code client start}. */
+  @Command(
+      name = "start",
+      description = {
+        "Connect to the coordinator and do its tasks on this site's own data.",
+        "Several --config run several sites in one process. They take turns at"
+            + " training. If one fails, the others go on, and the exit code is 1 at the end."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  tributary client start --config site.yaml",
+        "  tributary client start --config north.yaml --config south.yaml"
+      })
+  static final class Start extends Verb {
+    @Option(
+        names = "--config",
+        required = true,
+        description = "A site's YAML file; may be given for each of several sites.")
+    private List<Path> configs;
+
+    @Option(
+        names = "--until-done",
+        description =
+            "End with the job: exit 0 when it completed, 1 when it failed, 3 when it is beyond the"
+                + " privacy budget.")
+    private boolean untilDone;
+
+    @Option(names = "--print-config", description = "Print the effective configuration and end.")
+    private boolean printConfig;
+
+    @Option(names = "--stop-with-parent", hidden = true)
+    private Long parent;
+
+    @Override
+    public Integer call() {
+      if (printConfig) {
+        for (Path config : configs) {
+          SiteConfig site = SiteConfig.read(config);
+          out()
+              .print(
+                  ConfigReader.toYaml(
+                      Kinds.with(site, "coordinator", site.coordinator().withoutPassword())));
+        }
+        out().flush();
+        return 0;
+      }
+      if (parent != null) {
+        ParentWatch.stopWith(parent);
+      }
+      return serve(configs, untilDone, out());
+    }
+
+    static int serve(List<Path> configs, boolean untilDone, PrintWriter out) {
+      ClientHost host = ClientHost.open(configs, untilDone);
+      host.closeAtShutdown();
+      List<String> lastLines = new CopyOnWriteArrayList<>();
+      Consumer<String> say = untilDone ? lastLines::add : out::println;
+      for (int i = 0; i < configs.size(); i++) {
+        Path config = configs.get(i);
+        out.print(configs.size() > 1 ? config + ": " : "");
+        PageLink.tell(out, SiteConfig.read(config).homePath(), false);
+        host.whenFinished(i, model -> say.accept(NextSteps.atSite(model, config)));
+      }
+      SiteLine line = new SiteLine();
+      LiveLine.show(
+          new Latest(Activity.working("site starts"), () -> host.status().thenApply(line::of)));
+      List<AgentEnding> endings = host.run();
+      LiveLine.finish();
+      lastLines.forEach(out::println);
+      List<String> failures =
+          endings.stream()
+              .filter(ending -> ending.kind().exitCode() != 0)
+              .map(AgentEnding::message)
+              .toList();
+      if (!failures.isEmpty()) {
+        throw new UserErrorException(
+            endings.stream().anyMatch(ending -> ending.kind() == AgentEnding.Kind.FAILED)
+                ? UserErrorException.Kind.FAILED
+                : UserErrorException.Kind.REFUSED,
+            String.join("; ", new LinkedHashSet<>(failures)));
+      }
+      return 0;
+    }
+  }
+
+  /** {@code client explain}. */
+  @Command(
+      name = "explain",
+      description = "Print exactly what would leave this site for a job, before anything does.",
+      footer = {"", "Example:", "  tributary client explain --config site.yaml --job job.yaml"})
+  static final class Explain extends SiteQuestion {
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "JOB",
+        description = "Name or digest of a job that `client jobs` shows.")
+    private String offered;
+
+    @Option(names = "--job", description = "A job's YAML file, in place of JOB.")
+    private Path job;
+
+    @Override
+    public Integer call() {
+      Usage.require(
+          (offered == null) != (job == null),
+          "state either --job FILE, or a job that `tributary client jobs` shows");
+      SiteConfig site = site();
+      Approvals approvals =
+          offered != null || site.policy().approval() == SitePolicy.Approval.STEWARD
+              ? Approvals.of(site)
+              : null;
+      String known = offered == null ? null : approvals.find(offered).digest();
+      JobSpec spec = offered == null ? JobFiles.read(job) : approvals.job(known).orElseThrow();
+      UpdateExplanation explanation = UpdateExplanation.of(site, spec);
+      String digest = offered == null ? explanation.jobDigest() : known;
+      if (approvals != null) {
+        approvals.shown(spec, digest);
+      }
+      output.printCanonical(
+          explanation,
+          out -> {
+            out.print(explanation.text());
+            if (approvals != null) {
+              out.printf(
+                  "%nThe job itself:%n%s%nTo decide:%n  tributary client approve %s --config %s%n  tributary client refuse %2$s --config %3$s --reason TEXT%n",
+                  OneLine.ofEach(ConfigReader.toYaml(spec)).indent(2), digest, config);
+            }
+          });
+      return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
+    }
+  }
+
+  @Command(
+      name = "jobs",
+      description = "Show the jobs that wait for this site's steward, and what was decided.",
+      footer = {"", "Example:", "  tributary client jobs --config site.yaml"})
+  static final class ListJobs extends SiteQuestion {
+    @Override
+    public Integer call() {
+      List<Approvals.Entry> jobs = Approvals.of(site()).list();
+      return output.print(
+          jobs,
+          out -> {
+            String row = "%-24s %-12.12s %-9s %s%n";
+            out.printf(row, "job", "digest", "state", "by");
+            jobs.forEach(
+                job ->
+                    out.printf(
+                        row,
+                        job.name(),
+                        job.digest(),
+                        job.state(),
+                        Objects.toString(job.by(), "")
+                            + (job.reason() == null ? "" : ": " + job.reason())));
+          });
+    }
+  }
+
+  abstract static class Decision extends SiteQuestion {
+    @Parameters(paramLabel = "JOB", description = "Its digest, or its name if only one job has it.")
+    private String job;
+
+    @Option(names = "--reason", description = "Why. The coordinator's operator reads it.")
+    String reason;
+
+    final int decide(boolean approved) {
+      Approvals approvals = Approvals.of(site());
+      Approvals.Entry found = approvals.find(job);
+      approvals.decide(found, approved, reason);
+      Approvals.Entry now = approvals.find(found.digest());
+      return output.print(
+          now, out -> out.printf("job %s is %s: %s%n", now.name(), now.state(), now.digest()));
+    }
+  }
+
+  @Command(
+      name = "approve",
+      description =
+          "Let this site work for a job. Read the job with `client explain` first. A"
+              + " changed job needs a new approval.",
+      footer = {"", "Example:", "  tributary client approve first-job --config site.yaml"})
+  static final class Approve extends Decision {
+    @Override
+    public Integer call() {
+      return decide(true);
+    }
+  }
+
+  @Command(
+      name = "refuse",
+      description = "Keep this site out of a job. If the job was approved, its work here stops.",
+      footer = {
+        "",
+        "Example:",
+        "  tributary client refuse first-job --config site.yaml --reason 'no consent'"
+      })
+  static final class Refuse extends Decision {
+    @Override
+    public Integer call() {
+      Usage.require(
+          reason != null && !reason.isBlank(), "--reason is missing: tell the operator why");
+      return decide(false);
+    }
+  }
+
+  /** {@code client data}: a site's data, looked at without sending anything. */
+  @Command(
+      name = "data",
+      description = "Report on this site's data, and on what a job would make of it.",
+      footer = {
+        "",
+        "Nothing is sent. Exit 0: all is well, or there are only warnings.",
+        "Exit 1: the data cannot be read. Exit 3: the site would refuse the job.",
+        "",
+        "Example:",
+        "  tributary client data --config site.yaml --job job.yaml"
+      })
+  static final class Data extends SiteQuestion {
+    @Option(
+        names = "--job",
+        description = "A job's YAML file, to see what it would make of the data.")
+    private Path job;
+
+    @Override
+    public Integer call() {
+      SiteConfig site = site();
+      JobSpec spec = job == null ? null : JobFiles.read(job);
+      try {
+        if (spec != null) {
+          TorchTrainer.requireAble(site.engine(), spec);
+        }
+      } catch (TaskRefusedException e) {
+        throw UserErrorException.refused("this site would refuse the job: " + e.getMessage(), e);
+      }
+      if (site.data() != null && site.data().holdsTable()) {
+        TableReport table = TableReport.of(site, spec);
+        output.printCanonical(table, out -> out.print(table.text()));
+        return exitCode(table.worst());
+      }
+      DataReport report = DataReport.of(site, spec);
+      output.printCanonical(report, out -> out.print(report.text()));
+      return exitCode(report.worst());
+    }
+
+    private static int exitCode(DataProblem.Severity worst) {
+      if (worst == null) {
+        return 0;
+      }
+      return switch (worst) {
+        case WARNING -> 0;
+        case REFUSED -> UserErrorException.Kind.REFUSED.exitCode();
+        case UNREADABLE -> UserErrorException.Kind.FAILED.exitCode();
+      };
+    }
+  }
+
+  @Command(name = "page")
+  static final class Page extends PageCommand {
+    @Override
+    protected Path home() {
+      return SiteConfig.read(config).homePath();
+    }
+  }
+}

@@ -1,0 +1,216 @@
+package io.tributary.cli.coordinator;
+
+import io.tributary.cli.Noun;
+import io.tributary.cli.OutputFormat;
+import io.tributary.cli.Verb;
+import io.tributary.cli.job.DefaultCohort;
+import io.tributary.cli.job.NextSteps;
+import io.tributary.cli.options.PageCommand;
+import io.tributary.cli.options.ParentWatch;
+import io.tributary.cli.progress.Activity;
+import io.tributary.cli.progress.JobLine;
+import io.tributary.cli.progress.Latest;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.PageLink;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.CrashPoint;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.CoordinatorProcess;
+import io.tributary.coordinator.CoordinatorServer;
+import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.store.SpoolEncryption;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.Locale;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code tributary coordinator}: the server. */
+@Command(name = "coordinator", description = "Run the coordinator.")
+final class CoordinatorCommand extends Noun {
+  CoordinatorCommand() {
+    super(Start.class, Page.class, NewWrappingKey.class, CoordinatorRestoreCommand.class);
+  }
+
+  /** {@code coordinator start}. */
+  @Command(
+      name = "start",
+      description = {
+        "Run the coordinator until Ctrl-C or SIGTERM. It goes on with unfinished jobs,"
+            + " and takes new ones.",
+        "With --job it also submits that job, and ends when all jobs have ended."
+      },
+      footer = {
+        "",
+        "A coordinator that is killed loses nothing. Start it again, and it goes on.",
+        "",
+        "Examples:",
+        "  tributary coordinator start --config coordinator.yaml --job job.yaml",
+        "  tributary coordinator start --config coordinator.yaml"
+      })
+  static final class Start extends Verb {
+    @Option(names = "--config", required = true, description = "The coordinator's YAML file.")
+    private Path config;
+
+    @Option(names = "--job", description = "A job's YAML file. Default: jobs are submitted later.")
+    private Path job;
+
+    @Option(
+        names = "--keep-spools",
+        description =
+            "Keep the updates of published rounds, for `log replay`. The same as"
+                + " spool.keep in the file.")
+    private boolean keepSpools;
+
+    @Option(
+        names = "--discard-damaged-updates",
+        description =
+            "Give up updates that are damaged on disk, and ask their sites again. Without it, the"
+                + " coordinator names them and does not start.")
+    private boolean discardDamaged;
+
+    @Option(names = "--print-config", description = "Print the effective configuration and end.")
+    private boolean printConfig;
+
+    @Option(names = "--open", description = "Open the live page in a browser.")
+    private boolean open;
+
+    @Option(
+        names = "--output",
+        description =
+            "text, or json: the summary of --job as one object on the last line. Default:"
+                + " ${DEFAULT-VALUE}.")
+    private OutputFormat output = OutputFormat.TEXT;
+
+    @Option(names = "--stop-with-parent", hidden = true)
+    private Long parent;
+
+    @Override
+    public Integer call() {
+      CoordinatorConfig stated = CoordinatorConfig.read(config);
+      CoordinatorConfig coordinator = keepSpools ? stated.withKeptSpools() : stated;
+      Optional<JobSpec> spelled =
+          Optional.ofNullable(job).map(file -> DefaultCohort.atStart(file, coordinator, err()));
+      if (printConfig) {
+        PrintWriter out = out();
+        out.println("# " + config);
+        out.print(ConfigReader.toYaml(coordinator));
+        spelled.ifPresent(
+            each -> {
+              out.println("# " + job);
+              out.print(ConfigReader.toYaml(each));
+            });
+        out.flush();
+        return 0;
+      }
+      if (parent != null) {
+        ParentWatch.stopWith(parent);
+      }
+      Optional<JobSummary> summary =
+          CoordinatorProcess.run(
+              coordinator,
+              new CoordinatorServer.StartOptions(discardDamaged, CrashPoint.NONE),
+              spelled,
+              Clock.systemUTC(),
+              server -> {
+                PageLink.tell(out(), server.home(), open);
+                LiveLine.show(line(server, spelled));
+              });
+      LiveLine.finish();
+      if (summary.isEmpty()) {
+        return 0;
+      }
+      print(
+          output,
+          summary.get(),
+          text -> {
+            if (spelled.orElseThrow().asksStatistics() && summary.get().isCompleted()) {
+              text.printf(
+                  "%s%nWhat next:%n  %s job new --from-statistics %s --config %s --label COLUMN%n",
+                  summary.get().remark(),
+                  NextSteps.command(),
+                  summary.get().job(),
+                  NextSteps.word(config.toString()));
+              return;
+            }
+            print(text, summary.get());
+            if (!spelled.orElseThrow().asksStatistics()) {
+              NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
+            }
+          });
+      return summary.get().isCompleted() ? 0 : UserErrorException.Kind.FAILED.exitCode();
+    }
+
+    private static Latest line(CoordinatorServer server, Optional<JobSpec> job) {
+      JobLine line = new JobLine(job.map(spec -> spec.round().cohort()).orElse(0));
+      return new Latest(
+          Activity.working("coordinator starts"),
+          () ->
+              server
+                  .jobs()
+                  .status()
+                  .handle((status, noJob) -> Optional.ofNullable(status))
+                  .thenCombine(server.presence(), line::remote));
+    }
+
+    private static void print(PrintWriter out, JobSummary summary) {
+      out.printf(
+          Locale.ROOT,
+          "job %s %s%s after %d rounds and %.0f s%n",
+          summary.job(),
+          summary.outcome(),
+          summary.reason() == null ? "" : " (" + summary.reason() + ")",
+          summary.rounds(),
+          summary.seconds());
+      if (summary.heldOutLossInitial() != null && summary.heldOutLossFinal() != null) {
+        out.printf(
+            Locale.ROOT,
+            "held-out loss %.3f before, %.3f after (lower is better)%n",
+            summary.heldOutLossInitial(),
+            summary.heldOutLossFinal());
+      }
+      NextSteps.verdict(out, summary.scores(), summary.remark());
+      if (summary.modelDigest() != null) {
+        out.printf("model %s%n", summary.modelDigest());
+      }
+    }
+  }
+
+  /** {@code coordinator new-wrapping-key}. */
+  @Command(
+      name = "new-wrapping-key",
+      description = "Make the key that wraps the keys of encrypted spools.",
+      footer = {
+        "",
+        "Keep it on another disk than the home, and a copy of it: without it, updates that are",
+        "spooled encrypted when the coordinator stops are lost. State it in coordinator.yaml:",
+        "  spool: {encrypt: true, wrapping-key: FILE}",
+        "",
+        "Example:",
+        "  tributary coordinator new-wrapping-key --out /media/keys/spool.key"
+      })
+  static final class NewWrappingKey extends Verb {
+    @Option(names = "--out", required = true, description = "The file to make; never replaced.")
+    private Path out;
+
+    @Override
+    public Integer call() {
+      SpoolEncryption.createWrappingKey(out, new SecureRandom());
+      out().println(out);
+      return 0;
+    }
+  }
+
+  @Command(name = "page")
+  static final class Page extends PageCommand {
+    @Override
+    protected Path home() {
+      return Path.of(CoordinatorConfig.read(config).home());
+    }
+  }
+}

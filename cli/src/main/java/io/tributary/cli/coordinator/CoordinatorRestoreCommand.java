@@ -1,0 +1,40 @@
+package io.tributary.cli.coordinator;
+
+import io.tributary.cli.Verb;
+import io.tributary.cli.job.NextSteps;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.RestoreGuard;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code coordinator accept-restore}: the way on for a home that is an older backup. */
+@Command(
+    name = "accept-restore",
+    description = {
+      "Go on with a home that was restored from an older backup.",
+      "It stops the jobs that were unfinished in the backup, and writes that into the audit. This cannot be undone. See docs/design/durability.md."
+    },
+    footer = {"", "Example:", "  tributary coordinator accept-restore --config coordinator.yaml"})
+final class CoordinatorRestoreCommand extends Verb {
+  @Option(names = "--config", required = true, description = "The coordinator's YAML file.")
+  private Path config;
+
+  @Override
+  public Integer call() {
+    List<String> stopped = RestoreGuard.accept(CoordinatorConfig.read(config), Clock.systemUTC());
+    out()
+        .printf(
+            "The restore is accepted. Start the coordinator, and eject again the sites that were ejected since the backup:%n  %s coordinator start --config %s%n",
+            NextSteps.command(), NextSteps.word(config.toString()));
+    for (String job : stopped) {
+      out()
+          .printf(
+              "Job %s is stopped. To go on from the backup's checkpoint:%n  %s job clone %1$s --name NEW --from-head --config %s%n",
+              job, NextSteps.command(), NextSteps.word(config.toString()));
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,355 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Noun;
+import io.tributary.cli.Verb;
+import io.tributary.cli.Version;
+import io.tributary.cli.options.CoordinatorQuestion;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.JobSheet;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.job.BestRound;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code tributary job}: asks a coordinator about its jobs. */
+@Command(name = "job", description = "Submit jobs to a coordinator, and see and steer them.")
+public final class JobCommand extends Noun {
+  JobCommand() {
+    super(
+        JobNewCommand.class,
+        Check.class,
+        Submit.class,
+        ListAll.class,
+        Show.class,
+        Report.class,
+        Clone.class,
+        Pause.class,
+        Resume.class,
+        Stop.class,
+        Status.class);
+  }
+
+  /** Asks about jobs, and prints the answer for whom it is. */
+  abstract static class Question extends CoordinatorQuestion {
+
+    /** The coordinator, or the home that it has left. */
+    final JobReader jobs() {
+      return isRemote() ? coordinator() : JobReader.of(home());
+    }
+
+    final void sayIfPrivate(PrintWriter out, String job) {
+      JobSpec spec = jobs().spec(job);
+      if (spec.protectsRecords()) {
+        out.printf(
+            "%nprivate: epsilon %s, delta %s%n%s%n",
+            spec.privacy().epsilon(), spec.privacy().delta(), BestRound.PRIVATE);
+      }
+    }
+
+    final JobSpec read(Path job) {
+      return DefaultCohort.atSubmission(job, this::coordinator, Optional.ofNullable(config), err());
+    }
+
+    final JobView submit(JobSpec job) {
+      return coordinator()
+          .submit(
+              job,
+              bytes ->
+                  LiveLine.show(
+                      "uploads the base model: %d of %d MB"
+                          .formatted(bytes / 1_000_000, job.model().base().bytes() / 1_000_000)));
+    }
+
+    final <T> int tell(T answer, BiConsumer<PrintWriter, T> text) {
+      return output.print(answer, out -> text.accept(out, answer));
+    }
+  }
+
+  /** Asks about one job. */
+  abstract static class OneJob extends Question {
+    @Parameters(paramLabel = "NAME", description = "The job's name.")
+    String name;
+  }
+
+  /** {@code job check}. */
+  @Command(
+      name = "check",
+      description = "Ask every connected site whether it could take part in a job. Trains nothing.",
+      footer = {
+        "",
+        "Exit 0 if enough sites for the job's quorum could take part, else 3.",
+        "",
+        "Example:",
+        "  tributary job check --config coordinator.yaml --job job.yaml"
+      })
+  static final class Check extends Question {
+    @Option(names = "--job", required = true, description = "The job's YAML file.")
+    private Path job;
+
+    @Override
+    public Integer call() {
+      JobSpec spec = read(job);
+      Map<String, SiteCheck> checks = coordinator().check(spec);
+      long able = checks.values().stream().filter(check -> check.refusal() == null).count();
+      output.print(
+          checks,
+          out -> {
+            JobTexts.checks(out, checks, spec.protectsRecords());
+            out.printf(
+                "%n%s of %s connected sites could take part; round.quorum is %s. Nothing was"
+                    + " trained.%n",
+                able, checks.size(), spec.round().quorum());
+          });
+      return able >= spec.round().quorum() ? 0 : Kind.REFUSED.exitCode();
+    }
+  }
+
+  /** {@code job submit}. */
+  @Command(
+      name = "submit",
+      description = "Submit a job to a running coordinator. It waits while earlier jobs run.",
+      footer = {"", "Example:", "  tributary job submit --config coordinator.yaml --job job.yaml"})
+  static final class Submit extends Question {
+    @Option(names = "--job", required = true, description = "The job's YAML file.")
+    private Path job;
+
+    @Override
+    public Integer call() {
+      return tell(submit(read(job)), JobTexts::line);
+    }
+  }
+
+  /** {@code job list}. */
+  @Command(
+      name = "list",
+      description = "Show every job of the coordinator's home, oldest first.",
+      footer = {"", "Example:", "  tributary job list --config coordinator.yaml"})
+  static final class ListAll extends Question {
+    @Override
+    public Integer call() {
+      return tell(jobs().jobs(), JobTexts::table);
+    }
+  }
+
+  /** {@code job show}. */
+  @Command(
+      name = "show",
+      description = "Show one job: rounds, sites, losses and where its model is.",
+      footer = {"", "Example:", "  tributary job show first-job --config coordinator.yaml"})
+  static final class Show extends OneJob {
+    @Override
+    public Integer call() {
+      return tell(
+          jobs().job(name),
+          (out, job) -> {
+            JobTexts.details(out, job);
+            sayIfPrivate(out, name);
+          });
+    }
+  }
+
+  /** {@code job pause}. */
+  @Command(
+      name = "pause",
+      description = "Pause a job. Its open tasks are withdrawn. Accepted updates stay.",
+      footer = {"", "Example:", "  tributary job pause first-job --config coordinator.yaml"})
+  static final class Pause extends OneJob {
+    @Override
+    public Integer call() {
+      return tell(coordinator().pause(name), JobTexts::line);
+    }
+  }
+
+  /** {@code job resume}. */
+  @Command(
+      name = "resume",
+      description = "Let a paused job go on where it stood.",
+      footer = {"", "Example:", "  tributary job resume first-job --config coordinator.yaml"})
+  static final class Resume extends OneJob {
+    @Override
+    public Integer call() {
+      return tell(coordinator().resume(name), JobTexts::line);
+    }
+  }
+
+  /** {@code job stop}. */
+  @Command(
+      name = "stop",
+      description = "End a job for good. Its newest model stays.",
+      footer = {"", "Example:", "  tributary job stop first-job --config coordinator.yaml"})
+  static final class Stop extends OneJob {
+    @Override
+    public Integer call() {
+      return tell(coordinator().stop(name), JobTexts::line);
+    }
+  }
+
+  /** {@code job status}. */
+  @Command(
+      name = "status",
+      description = "Show round, sites and losses of the running job, or else of the newest one.",
+      footer = {"", "Example:", "  tributary job status --config coordinator.yaml"})
+  static final class Status extends Question {
+    @Parameters(arity = "0..1", paramLabel = "NAME", description = "Show this job instead.")
+    private String name;
+
+    @Override
+    public Integer call() {
+      return tell(
+          name == null ? jobs().status() : jobs().job(name).status(),
+          (out, status) -> {
+            JobTexts.status(out, status);
+            sayIfPrivate(out, status.job());
+          });
+    }
+  }
+
+  /** {@code job clone}: a job like another, with changes. */
+  @Command(
+      name = "clone",
+      description = {
+        "Submit a copy of a job, with changes; or print that copy.",
+        "With --from-head the copy starts from the job's newest model."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  tributary job clone first-job --config coordinator.yaml --name longer \\",
+        "    --set rounds=50",
+        "  tributary job clone first-job --config coordinator.yaml --name second \\",
+        "    --from-head --set local.learning-rate=0.001 --unset update.clipping-norm \\",
+        "    --print > second.yaml"
+      })
+  static final class Clone extends Question {
+    @Parameters(paramLabel = "JOB", description = "The job to clone, in whatever state.")
+    private String source;
+
+    @Option(names = "--name", required = true, description = "The new job's name.")
+    private String name;
+
+    @Option(
+        names = "--set",
+        paramLabel = "KEY=VALUE",
+        description = "Another value for a key of the job; VALUE is YAML. May be repeated.")
+    private Map<String, String> set = new LinkedHashMap<>();
+
+    @Option(
+        names = "--unset",
+        paramLabel = "KEY",
+        description = "Leave a key out, so that it has its default. May be repeated.")
+    private List<String> unset = List.of();
+
+    @Option(
+        names = "--from-head",
+        description = "Start from the newest model of the other job: sets model.initial-weights.")
+    private boolean fromHead;
+
+    @Option(
+        names = "--print",
+        description = "Print the job's YAML and submit nothing. Needs no running coordinator.")
+    private boolean print;
+
+    @Override
+    public Integer call() {
+      JobReader jobs = jobs();
+      JobSpec job = JobChanges.apply(jobs.spec(source), unset, changes(jobs));
+      if (print) {
+        out().print(ConfigReader.toYaml(job));
+        out().flush();
+        return 0;
+      }
+      return tell(submit(job), JobTexts::line);
+    }
+
+    private Map<String, String> changes(JobReader jobs) {
+      Map<String, String> changes = new LinkedHashMap<>();
+      changes.put("name", name);
+      if (fromHead) {
+        String head = jobs.job(source).job().modelDigest();
+        if (head == null) {
+          throw new UserErrorException(
+              Kind.FAILED,
+              "job " + source + " has no model yet: wait for its first, or leave out --from-head");
+        }
+        changes.put("model.initial-weights", "'" + head + "'");
+      }
+      changes.putAll(set);
+      return changes;
+    }
+  }
+
+  /** {@code job report}. */
+  @Command(
+      name = "report",
+      description =
+          "Write a job's report as one HTML file, with Markdown, CSV and TensorBoard"
+              + " files beside it. No coordinator needs to run.",
+      footer = {
+        "",
+        "Example:",
+        "  tributary job report first-job --config coordinator.yaml --out report.html"
+      })
+  public static final class Report extends Verb {
+    @Parameters(paramLabel = "NAME", description = "The job's name.")
+    private String name;
+
+    @Option(
+        names = "--config",
+        defaultValue = "coordinator.yaml",
+        description = "The coordinator's YAML file. Default: ${DEFAULT-VALUE}.")
+    private Path config;
+
+    @Option(
+        names = "--out",
+        defaultValue = "report.html",
+        description = "The HTML file to write. Default: ${DEFAULT-VALUE}.")
+    private Path out;
+
+    @Option(names = "--force", description = "Replace files that are there.")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      CoordinatorConfig coordinator = CoordinatorConfig.read(config);
+      JobSheet.report(
+              Path.of(coordinator.home()),
+              coordinator.tls().rootFile(),
+              name,
+              about(null),
+              out,
+              force)
+          .forEach(out()::println);
+      return 0;
+    }
+
+    public static Map<String, Sheet.Cell> about(String simulated) {
+      return Sheet.facts(
+          "simulated",
+          simulated,
+          "report written by",
+          Version.SOFTWARE
+              + ", Java "
+              + Runtime.version()
+              + ", "
+              + System.getProperty("os.name")
+              + " "
+              + System.getProperty("os.arch"));
+    }
+  }
+}

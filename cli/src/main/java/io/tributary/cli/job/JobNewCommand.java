@@ -1,0 +1,171 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.options.CoordinatorQuestion;
+import io.tributary.cli.options.NewOutput;
+import io.tributary.cli.options.TableOptions;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.TextCorpus;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.job.RoundRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary job new}: drafts a job from data. */
+@Command(
+    name = "new",
+    description =
+        "Draft a job from one table, from labelled texts, or from statistics. Read it before you submit it.",
+    footer = {
+      "",
+      "Examples:",
+      "  tributary job new --from reviews.csv --out job.yaml",
+      "  tributary job new --from patients.csv --label disease --out job.yaml"
+    })
+final class JobNewCommand extends Verb {
+  private static final int SHOWN_REMARKS = 20;
+
+  @Option(
+      names = "--from",
+      description =
+          "A CSV, Excel, Parquet or JSON Lines file, a directory of them, or texts in folders by label.")
+  private Path from;
+
+  @Option(
+      names = "--from-statistics",
+      paramLabel = "JOB",
+      description =
+          "A completed job with objective: statistics, in place of --from. --config is"
+              + " then the coordinator's file.")
+  private String statistics;
+
+  @Option(names = "--label", description = "The column to predict. Default for texts: label.")
+  private String label;
+
+  @Option(
+      names = "--text",
+      paramLabel = "COLUMN",
+      description =
+          "The column of the texts to classify. May be repeated. Default: text, if there"
+              + " is at most a label and an id beside it.")
+  private List<String> textColumns;
+
+  @Option(
+      names = "--model",
+      paramLabel = "NAME",
+      description =
+          "For texts: the pretrained model to fine-tune, by its name on the Hugging Face hub"
+              + " or its directory. Default: "
+              + FineTuningDraft.DEFAULT_MODEL
+              + ".")
+  private String model;
+
+  @Option(
+      names = "--name",
+      description = "The job's name. Default: made from --label, or for texts from --from.")
+  private String name;
+
+  @Option(
+      names = "--sites",
+      description =
+          "The number of sites. Default: 2, or as many as gave the statistics. For texts it is left open.")
+  private Integer sites;
+
+  @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
+  private Path out;
+
+  @Mixin private TableOptions tables;
+  @Mixin private CoordinatorQuestion.Remote remote;
+
+  @Override
+  public Integer call() throws IOException {
+    Usage.require(
+        (from == null) != (statistics == null),
+        "state either --from FILE or --from-statistics JOB");
+    Usage.require(
+        from == null || DataFormat.at(from) != DataFormat.IMAGES,
+        from
+            + " holds images, for which no job is drafted: start from examples/jobs/digits.yaml, see docs/reference/images.md");
+    boolean asksForTexts = textColumns != null || model != null;
+    if (from != null && !tables.excludesTexts()) {
+      DataSource source = tables.texts(from, textColumns, label);
+      TextCorpus corpus = new TextCorpus(source);
+      if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
+        return write(
+            FineTuningDraft.of(corpus, from, model, name, sites),
+            "its classes come from your texts.");
+      }
+    }
+    Usage.require(
+        !asksForTexts,
+        "--text and --model are for texts: they do not go with --from-statistics, --decimal-comma or --resize");
+    Usage.require(
+        label != null,
+        "--label is missing: name the column to predict, or for texts their column by --text");
+    String job;
+    if (from != null) {
+      job =
+          JobDraft.of(
+              tables.read(from),
+              label,
+              name,
+              sites == null ? 2 : sites,
+              warning -> {
+                LiveLine.finish();
+                err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
+              });
+    } else {
+      JobReader jobs =
+          remote.isAsked(tables.config)
+              ? remote.client()
+              : JobReader.of(Path.of(CoordinatorConfig.read(tables.config).home()));
+      RoundRecord.HeldOut found =
+          jobs.job(statistics).status().history().stream()
+              .map(RoundRecord::heldOut)
+              .filter(each -> each != null && each.statistics() != null)
+              .findFirst()
+              .orElseThrow(
+                  () ->
+                      UserErrorException.usage(
+                          "job "
+                              + statistics
+                              + " has no statistics: name a completed one with objective: statistics"));
+      job =
+          JobDraft.of(
+              jobs.spec(statistics).data().columns(),
+              found.statistics(),
+              label,
+              name,
+              sites == null
+                  ? (int) found.sites().stream().filter(site -> site.loss() != null).count()
+                  : sites);
+    }
+    return write(
+        job,
+        "its ranges and values come from " + (from == null ? "the sites' tables." : "your table."));
+  }
+
+  private int write(String job, String reveals) throws IOException {
+    LiveLine.finish();
+    NewOutput.text(out, out(), text -> text.write(job));
+    if (out != null) {
+      List<String> remarks = JobDraft.remarks(job);
+      remarks.stream().limit(SHOWN_REMARKS).forEach(out()::println);
+      if (remarks.size() > SHOWN_REMARKS) {
+        out().println("The draft has " + (remarks.size() - SHOWN_REMARKS) + " more such remarks.");
+      }
+      out().println("Wrote " + out + ". Read it before you give it to anybody: " + reveals);
+    }
+    return 0;
+  }
+}

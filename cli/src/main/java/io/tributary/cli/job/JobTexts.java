@@ -1,0 +1,243 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.progress.JobLine;
+import io.tributary.common.job.Scores;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.RoundRecord;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+
+/** Jobs as {@code tributary job} prints them for people. */
+final class JobTexts {
+  private static final int MOST_DROPPED = 5;
+
+  private JobTexts() {}
+
+  /** One job in a line. */
+  static void line(PrintWriter out, JobView job) {
+    out.printf(
+        Locale.ROOT,
+        "job %s: %s%s, %d of %d rounds%n",
+        job.job(),
+        job.state(),
+        job.reason() == null ? "" : " (" + job.reason() + ")",
+        job.round(),
+        job.rounds());
+  }
+
+  /** All jobs, one a line. */
+  static void table(PrintWriter out, List<JobView> jobs) {
+    out.printf(Locale.ROOT, "%-24s %-10s %11s  %-24s %s%n", "job", "state", "rounds", "since", "");
+    for (JobView job : jobs) {
+      out.printf(
+          Locale.ROOT,
+          "%-24s %-10s %11s  %-24s %s%n",
+          job.job(),
+          job.state(),
+          job.round() + " of " + job.rounds(),
+          job.submittedAt(),
+          job.reason() == null ? "" : job.reason());
+    }
+  }
+
+  /** One job in full. */
+  static void details(PrintWriter out, JobDetails details) {
+    JobView job = details.job();
+    out.printf(Locale.ROOT, "run %s, submitted %s%n", job.runId(), job.submittedAt());
+    if (job.modelDigest() != null) {
+      out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
+    }
+    status(out, details.status(), job.modelDigest());
+  }
+
+  /** The sites that an attempt lost, with their reasons. */
+  private static void dropped(PrintWriter out, RoundRecord record) {
+    var dropped = record.sites().stream().filter(site -> site.state().equals("dropped")).toList();
+    dropped.stream()
+        .limit(MOST_DROPPED)
+        .forEach(site -> out.printf("      %s dropped: %s%n", site.site(), site.reason()));
+    if (dropped.size() > MOST_DROPPED) {
+      out.printf(
+          Locale.ROOT, "      and %d more: see --output json%n", dropped.size() - MOST_DROPPED);
+    }
+  }
+
+  /** A job's rounds, sites and losses. */
+  static void status(PrintWriter out, JobStatus status) {
+    status(out, status, status.modelDigest());
+  }
+
+  private static void status(PrintWriter out, JobStatus status, String modelDigest) {
+    out.printf(
+        Locale.ROOT,
+        "job %s: %s%s, round %d of %d%s, %.0f s%n",
+        status.job(),
+        status.state(),
+        status.reason() == null ? "" : " (" + status.reason() + ")",
+        status.round(),
+        status.rounds(),
+        status.phase() == null ? "" : " (" + status.phase() + ")",
+        status.seconds());
+    if (status.waiting() != null) {
+      out.println("it " + JobLine.waits(status.waiting()));
+    }
+    out.printf(Locale.ROOT, "%n%-24s %-10s %-12s %s%n", "site", "connected", "task", "");
+    for (JobStatus.Site site : status.sites()) {
+      out.printf(
+          Locale.ROOT,
+          "%-24s %-10s %-12s %s%n",
+          site.site(),
+          site.connected() ? "yes" : "no",
+          site.state(),
+          detail(site));
+    }
+    RoundRecord.HeldOut first =
+        status.history().isEmpty() ? null : status.history().get(0).heldOut();
+    if (first != null && first.statistics() != null) {
+      out.print("\n" + first.statisticsText());
+      return;
+    }
+    out.printf("%nheld-out: loss, lower is better%n");
+    out.printf(
+        Locale.ROOT,
+        "%5s %-9s %12s %8s  %s%n",
+        "round",
+        "outcome",
+        "held-out",
+        "of sites",
+        "model");
+    for (RoundRecord record : status.history()) {
+      Double loss = record.heldOut() == null ? null : record.heldOut().loss();
+      out.printf(
+          Locale.ROOT,
+          "%5d %-9s %12s %8s  %s%n",
+          record.round(),
+          record.outcome(),
+          loss == null ? "-" : String.format(Locale.ROOT, "%.3f", loss),
+          record.heldOut() == null ? "-" : answered(record.heldOut()),
+          record.modelDigest() == null ? "-" : record.modelDigest());
+      dropped(out, record);
+      if (loss == null && record.heldOut() != null) {
+        out.printf("      %s%n", record.heldOut().whyNoLoss());
+        if (status.rounds() == 0) {
+          record
+              .heldOut()
+              .sites()
+              .forEach(
+                  site ->
+                      out.printf(
+                          "      %s: %s%n",
+                          site.site(), Objects.toString(site.reason(), site.state())));
+        }
+      }
+    }
+    status.history().stream().reduce((earlier, later) -> later).stream()
+        .flatMap(last -> last.sites().stream())
+        .filter(site -> site.state().equals("refused"))
+        .forEach(site -> out.printf("%s refused: %s%n", site.site(), site.reason()));
+    scores(out, status.history(), modelDigest);
+  }
+
+  /** Whose data the loss stands on: how many of the sites that were asked. */
+  private static String answered(RoundRecord.HeldOut heldOut) {
+    long answered = heldOut.sites().stream().filter(site -> site.loss() != null).count();
+    return answered + "/" + heldOut.sites().size();
+  }
+
+  private static String detail(JobStatus.Site site) {
+    String progress = site.total() == null ? "" : site.done() + " of " + site.total();
+    return site.reason() == null ? progress : (progress + "  " + site.reason()).strip();
+  }
+
+  /** The scores of every round, and those of one model at every site. */
+  private static void scores(PrintWriter out, List<RoundRecord> history, String modelDigest) {
+    List<RoundRecord> scored =
+        history.stream()
+            .filter(record -> record.heldOut() != null && record.heldOut().scores() != null)
+            .toList();
+    if (scored.isEmpty()) {
+      return;
+    }
+    RoundRecord shown =
+        scored.stream()
+            .filter(record -> record.modelDigest().equals(modelDigest))
+            .findFirst()
+            .orElse(scored.get(scored.size() - 1));
+    Scores all = shown.heldOut().scores();
+    String heads = Scores.heads(all.rmse() == null);
+    out.printf(
+        "%n%s%n%5s%s%n",
+        all.rmse() == null
+            ? "held-out: higher is better; majority: the accuracy of always giving the most"
+                + " frequent answer"
+            : "held-out: lower RMSE and higher R^2 are better; of mean: the RMSE of always"
+                + " answering the mean",
+        "round",
+        heads);
+    scored.forEach(
+        record -> out.printf("%5s%s%n", record.round(), Scores.cells(record.heldOut().scores())));
+    out.printf("%n%-24s %9s %9s%s%n", "model of round " + shown.round(), "examples", "loss", heads);
+    for (RoundRecord.SiteLoss site : shown.heldOut().sites()) {
+      if (site.loss() == null) {
+        out.printf("%-24s %s%n", site.site(), site.reason());
+      } else {
+        out.printf(
+            Locale.ROOT,
+            "%-24s %9d %9.3f%s%n",
+            site.site(),
+            site.exampleCount(),
+            site.loss(),
+            Scores.cells(site.scores()));
+      }
+    }
+    out.println("all sites: " + all.sentence());
+  }
+
+  /** What each site has answered to a check. */
+  static void checks(PrintWriter out, Map<String, SiteCheck> checks, boolean records) {
+    String row = "%-20s %-11s %11s  %-24s %s%n";
+    out.printf(
+        row,
+        "site",
+        "takes part",
+        records ? "records" : "usable rows",
+        "missing columns",
+        "unknown values");
+    checks.forEach(
+        (site, check) -> {
+          out.printf(
+              row,
+              site,
+              check.refusal() == null ? "yes" : "no",
+              check.usableRows() == null ? "-" : SiteCheck.shown(check.usableRows()),
+              listed(check.missingColumns()),
+              listed(
+                  check.unknownValues().entrySet().stream()
+                      .map(
+                          column ->
+                              column.getKey() + " (" + SiteCheck.shown(column.getValue()) + ")")
+                      .toList()));
+          if (check.refusal() != null) {
+            out.println("    " + check.refusal());
+          } else if (check.usableRows() == null) {
+            out.println(
+                "    it has not counted its data; a site of the release b11c14c cannot check it at all");
+          }
+          if (!check.otherUnits().isEmpty()) {
+            out.println(
+                "    warning: mostly outside of the job's range, perhaps in another unit: "
+                    + listed(check.otherUnits()));
+          }
+        });
+  }
+
+  private static String listed(List<String> names) {
+    return names.isEmpty() ? "-" : String.join(", ", names);
+  }
+}

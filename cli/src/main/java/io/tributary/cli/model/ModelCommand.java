@@ -1,0 +1,159 @@
+package io.tributary.cli.model;
+
+import io.tributary.cli.Noun;
+import io.tributary.cli.Output;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.options.NewOutput;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.LoraMerge;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.jobs.MergedBase;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary model}: models as they lie on disk. No verb of it needs a connection. */
+@Command(name = "model", description = "Import, export, inspect and compare models.")
+final class ModelCommand extends Noun {
+  ModelCommand() {
+    super(
+        ModelImportCommand.class,
+        ModelDescribeCommand.class,
+        ModelExportCommand.class,
+        Show.class,
+        Diff.class,
+        Merge.class);
+  }
+
+  /** {@code model show}: a model's tensors, and what of them is trained and travels. */
+  @Command(
+      name = "show",
+      description = "Print a model's tensors, its parameters, and the size of an update.",
+      footer = {
+        "",
+        "Examples:",
+        "  tributary model show --model minilm",
+        "  tributary model show --model home/runs/NAME/models --output json"
+      })
+  static final class Show extends Verb {
+    @Mixin private Output output;
+    @Mixin private NamedModels named;
+
+    @Override
+    public Integer call() {
+      ModelView view = ModelView.of(new ModelDirectory(named.one()).description());
+      return output.print(
+          view,
+          out -> {
+            view.printTensors(out);
+            view.printSummary(out);
+          });
+    }
+  }
+
+  /** {@code model diff}: how far two models of one layout are from each other. */
+  @Command(
+      name = "diff",
+      description = {
+        "Compare two models with the same tensors.",
+        "Give --model twice: the first model, then the second.",
+        "For each tensor it prints the L2 norm of the difference, that norm relative to the"
+            + " first model's tensor, the largest change, and how many values changed."
+      },
+      footer = {
+        "",
+        "Example:",
+        "  tributary model diff --model start --model home/runs/NAME/models"
+      })
+  static final class Diff extends Verb {
+    @Mixin private Output output;
+
+    @Mixin private NamedModels named;
+
+    @Override
+    public Integer call() {
+      List<Path> models = named.all();
+      if (models.size() != 2) {
+        throw new UserErrorException(
+            UserErrorException.Kind.USAGE,
+            "--model is given "
+                + models.size()
+                + " times, but two models are compared: give it twice");
+      }
+      Path first = models.get(0);
+      Path second = models.get(1);
+      ModelDirectory a = new ModelDirectory(first);
+      ModelDirectory b = new ModelDirectory(second);
+      ModelDescription ofA = a.description();
+      ModelDescription ofB = b.description();
+      Usage.require(
+          ofA.config().base() == null
+              || ofB.config().base() == null
+              || ofA.config().base().digest().equals(ofB.config().base().digest()),
+          "only trained tensors are compared, and the two have different base models: name two of the same model.from");
+      ModelDifference.requireSameLayout(
+          first.toString(), ofA.config().layout(), second.toString(), ofB.config().layout());
+      ModelDifference difference =
+          ModelDifference.between(ofA.config().layout(), a.weights(ofA), b.weights(ofB));
+      return output.print(difference, difference::print);
+    }
+  }
+
+  /** {@code model merge}: a model without its adapters, which answers the same. */
+  @Command(
+      name = "merge",
+      description = {
+        "Add a model's LoRA adapters into its matrices.",
+        "The result is a new model without adapters that gives the same answers.",
+        "A model of model.from gets a new base model, and adapters that add nothing."
+      },
+      footer = {
+        "",
+        "Example:",
+        "  tributary model merge --model home/runs/NAME/models --out merged"
+      })
+  static final class Merge extends Verb {
+    @Mixin private Output output;
+    @Mixin private NamedModels named;
+
+    @Option(
+        names = "--out",
+        required = true,
+        description = "The model directory to make; never overwritten.")
+    private Path out;
+
+    @Override
+    public Integer call() {
+      Path directory = named.one();
+      ModelDirectory model = new ModelDirectory(directory);
+      ModelDescription description = model.description();
+      if (!(description.config() instanceof TransformerConfig config)) {
+        throw new UserErrorException(
+            UserErrorException.Kind.USAGE,
+            directory
+                + (description.recurrent() == null ? " holds a model" : " holds a recurrent model,")
+                + " without adapters");
+      }
+      TransformerConfig merged =
+          config.base() == null
+              ? Usage.checked(() -> LoraMerge.merged(config))
+              : config
+                  .edit()
+                  .base(MergedBase.of(model, out.toString(), null).model().base())
+                  .build();
+      float[] weights =
+          config.base() == null
+              ? LoraMerge.merge(config, model.weights(description))
+              : InitialWeights.create(merged.layout(), 0);
+      NewOutput.model(out, directory, description, merged, weights);
+      ModelView view = ModelView.of(new ModelDirectory(out).description());
+      return output.print(view.summary(), view::printSummary);
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.tributary.cli.model;
+
+import io.tributary.cli.Output;
+import io.tributary.cli.Verb;
+import io.tributary.cli.options.NewOutput;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.training.export.ModelExport;
+import io.tributary.training.export.WeightType;
+import io.tributary.training.pretrained.PretrainedModel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary model export}: a model as other programs read it. */
+@Command(
+    name = "export",
+    description = {
+      "Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX.",
+      "LoRA adapters are merged, but for peft. A model that the format cannot hold exactly is refused."
+          + " See docs/reference/export.md."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tributary model export --model run --format peft --out adapter",
+      "  tributary model export --model minilm --format safetensors --out minilm-hf",
+      "  tributary model export --model home/runs/NAME/models --format gguf \\",
+      "    --type f16 --out model.gguf"
+    })
+final class ModelExportCommand extends Verb {
+  @Mixin private Output output;
+
+  @Option(
+      names = "--model",
+      converter = ModelPath.class,
+      paramLabel = "DIR",
+      required = true,
+      description = ModelPath.HELP)
+  private Path directory;
+
+  private static final double NANOS = 1e9;
+
+  @Option(
+      names = "--format",
+      required = true,
+      description =
+          "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama that reads bytes), dl4j (LSTM) or onnx"
+              + " (tables, pictures).")
+  private ModelExport.Format format;
+
+  @Option(
+      names = "--out",
+      required = true,
+      description = "The directory or file to make; never overwritten.")
+  private Path out;
+
+  @Option(names = "--type", description = "f32 or f16. Default: ${DEFAULT-VALUE}.")
+  private WeightType type = WeightType.F32;
+
+  @Option(
+      names = "--tokenizer",
+      description = "The model's tokenizer.json. Default: the one beside the model.")
+  private Path tokenizer;
+
+  /** What is printed: digest of the weights, bytes of all files, seconds without the start. */
+  private record Exported(
+      String out, String format, String type, String digest, long bytes, double seconds) {}
+
+  @Override
+  public Integer call() {
+    long start = System.nanoTime();
+    ModelDirectory model = new ModelDirectory(directory);
+    ModelDescription description = model.description();
+    Path beside = directory.resolve(PretrainedModel.TOKENIZER_FILE);
+    ModelExport export =
+        ModelExport.plan(description, format, type, tokenizer == null ? beside : tokenizer);
+    long bytes = write(export, model, description);
+    Exported exported =
+        new Exported(
+            out.toString(),
+            shown(format),
+            shown(type),
+            description.digest(),
+            bytes,
+            (System.nanoTime() - start) / NANOS);
+    return output.print(
+        exported,
+        writer ->
+            writer.printf(
+                Locale.ROOT,
+                "%s: %s, %s, %,d bytes, weights %s, %.1f s%n",
+                exported.out(),
+                exported.format(),
+                exported.type(),
+                exported.bytes(),
+                exported.digest(),
+                exported.seconds()));
+  }
+
+  private static String shown(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  private long write(ModelExport export, ModelDirectory model, ModelDescription description) {
+    return NewOutput.write(
+        out,
+        () -> {
+          export.requireFree(out);
+          export.write(model.weights(description), out);
+          try (Stream<Path> files = Files.walk(out)) {
+            return files
+                .filter(Files::isRegularFile)
+                .mapToLong(file -> file.toFile().length())
+                .sum();
+          }
+        });
+  }
+}

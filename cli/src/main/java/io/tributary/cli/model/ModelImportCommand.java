@@ -1,0 +1,137 @@
+package io.tributary.cli.model;
+
+import io.tributary.cli.Output;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.options.NewOutput;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.training.pretrained.ImportOptions;
+import io.tributary.training.pretrained.PretrainedImport;
+import io.tributary.training.pretrained.PretrainedModel;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary model import}: makes a model directory of pretrained weights. */
+@Command(
+    name = "import",
+    description = {
+      "Make a model directory from pretrained weights.",
+      "It reads a Hugging Face directory of a BERT, GPT-2 or Llama model (config.json,"
+          + " model.safetensors, tokenizer.json), an ONNX file of a BERT model with its"
+          + " tokenizer.json beside it, or a jar with both. It also copies a model directory of"
+          + " Tributary's. See docs/how-to/fine-tuning.md."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tributary model import --from all-minilm-l6-v2.jar --out minilm",
+      "  tributary model import --from bert-base-uncased --head classification \\",
+      "    --classes 2 --context-length 128 --freeze-embeddings --out spam-classifier"
+    })
+final class ModelImportCommand extends Verb {
+  private static final int MAX_CONTEXT = 1 << 20;
+
+  @Option(
+      names = "--from",
+      converter = ModelPath.class,
+      required = true,
+      description = "A directory, or a file that ends in .onnx or .jar.")
+  private Path from;
+
+  @Option(
+      names = "--out",
+      required = true,
+      description = "The model directory to make; never overwritten.")
+  private Path out;
+
+  @Option(
+      names = "--head",
+      description =
+          "masked-lm, causal-lm or classification. Default: the head that the source has.")
+  private HeadRules.Kind head;
+
+  @Option(names = "--classes", description = "The number of classes, for --head classification.")
+  private Integer classes;
+
+  @Option(
+      names = "--pooling",
+      description =
+          "For --head classification: mean (of all tokens) or first (token). Default: mean.")
+  private HeadRules.Pooling pooling;
+
+  @Option(
+      names = "--context-length",
+      description =
+          "Most tokens that the model reads at once. Default: as in the source, at most "
+              + ImportOptions.DEFAULT_CONTEXT_LENGTH
+              + ".")
+  private Integer contextLength;
+
+  @Option(
+      names = "--freeze-embeddings",
+      description = "Mark token and position embeddings as not trained.")
+  private boolean freezeEmbeddings;
+
+  @Option(
+      names = "--seed",
+      description = "Seed of a new classifier's first weights. Default: ${DEFAULT-VALUE}.")
+  private long seed = ImportOptions.DEFAULTS.seed();
+
+  @Mixin private Output output;
+
+  @Override
+  public Integer call() {
+    if (contextLength != null) {
+      Usage.requireRange("--context-length", contextLength, 1, MAX_CONTEXT);
+    }
+    ImportOptions options =
+        new ImportOptions(head, classes, pooling, contextLength, freezeEmbeddings, seed);
+    if (Files.exists(from.resolve(ModelDirectory.DESCRIPTION_FILE))) {
+      return takeOver(options);
+    }
+    PretrainedModel model = PretrainedImport.read(from, options);
+    var unusedDigest = NewOutput.write(out, () -> model.write(out));
+    return print(model.fresh(), model.leftOut());
+  }
+
+  /** What is printed for machines: also tensors that only one of source and model has. */
+  private record Imported(ModelView.Summary model, List<String> madeAnew, List<String> leftOut) {}
+
+  /** A model directory of Tributary's own, from another coordinator's home for example. */
+  private Integer takeOver(ImportOptions options) {
+    if (!options.equals(ImportOptions.DEFAULTS)) {
+      throw new UserErrorException(
+          UserErrorException.Kind.USAGE,
+          from
+              + " is a model of Tributary's own and is taken as it is: leave out all options but"
+              + " --from, --out and --output");
+    }
+    ModelDirectory source = new ModelDirectory(from);
+    ModelDescription description = source.description();
+    NewOutput.model(out, from, description, description.config(), source.weights(description));
+    return print(List.of(), List.of());
+  }
+
+  private int print(List<String> fresh, List<String> leftOut) {
+    ModelView view = ModelView.of(new ModelDirectory(out).description());
+    return output.print(
+        new Imported(view.summary(), fresh, leftOut),
+        writer -> {
+          view.printSummary(writer);
+          list(writer, "made anew", fresh);
+          list(writer, "left out", leftOut);
+        });
+  }
+
+  private static void list(PrintWriter writer, String what, List<String> names) {
+    names.forEach(name -> writer.printf("%-16s %s%n", what, name));
+  }
+}

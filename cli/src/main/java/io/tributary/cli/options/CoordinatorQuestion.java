@@ -1,0 +1,67 @@
+package io.tributary.cli.options;
+
+import io.tributary.cli.Output;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.wire.Route;
+import io.tributary.coordinator.AdminClient;
+import io.tributary.coordinator.CoordinatorConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** What every question to a coordinator has in common. */
+public abstract class CoordinatorQuestion extends Verb {
+  @Mixin protected Output output;
+
+  @Option(names = "--config", description = "On the coordinator's machine: its YAML file.")
+  protected Path config;
+
+  @Mixin private Remote remote;
+
+  protected final Path home() {
+    return Path.of(CoordinatorConfig.read(config).home());
+  }
+
+  protected final boolean isRemote() {
+    return remote.isAsked(config);
+  }
+
+  protected final AdminClient coordinator() {
+    return isRemote() ? remote.client() : new AdminClient(home());
+  }
+
+  /** A coordinator on another machine. */
+  public static final class Remote {
+    @Option(
+        names = "--coordinator",
+        paramLabel = "HOST[:PORT]",
+        description = "From another machine, in place of --config: the address that sites dial.")
+    private String address;
+
+    @Option(
+        names = "--identity",
+        paramLabel = "DIR",
+        defaultValue = "${env:TRIBUTARY_IDENTITY:-${env:HOME:-${sys:user.home}}/.tributary}",
+        description =
+            "With --coordinator: your certificate's directory. Default: TRIBUTARY_IDENTITY, or ~/.tributary.")
+    private Path identity;
+
+    public boolean isAsked(Path config) {
+      Usage.require(
+          (config == null) != (address == null),
+          "state either --config FILE or --coordinator HOST");
+      return address != null;
+    }
+
+    public AdminClient client() {
+      Usage.require(
+          Files.exists(identity.resolve(CertificateFiles.PERSON)),
+          "%s has no %s: name the directory of `tributary certs issue --operator NAME` by --identity"
+              .formatted(identity, CertificateFiles.PERSON));
+      return new AdminClient(Route.to(address).through(null, System.getenv()), identity);
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.tributary.cli.options;
+
+import io.tributary.cli.Usage;
+import io.tributary.client.data.TextEncoding;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import picocli.CommandLine.Option;
+
+/** The options that settle what the reader of a data file would otherwise detect. */
+public final class LayoutOptions {
+  @Option(names = "--decimal-comma", description = "The table writes one and a half as 1,5.")
+  private boolean decimalComma;
+
+  @Option(
+      names = "--decimal-point",
+      description = "The table writes one and a half as 1.5. Default: detected for each column.")
+  private boolean decimalPoint;
+
+  @Option(
+      names = "--delimiter",
+      paramLabel = "CHAR",
+      description = "One character between the columns, or tab. Default: detected.")
+  private String delimiter;
+
+  @Option(
+      names = "--sheet",
+      paramLabel = "NAME",
+      description = "The sheet of a workbook. Default: the one that holds a table.")
+  private String sheet;
+
+  @Option(
+      names = "--header-line",
+      paramLabel = "N",
+      description = "The line with the names of the columns, from 1. Default: detected.")
+  private Integer headerLine;
+
+  @Option(
+      names = "--footer-rows",
+      paramLabel = "N",
+      description = "How many rows at the end are no data. Default: totals are detected.")
+  private Integer footerRows;
+
+  @Option(
+      names = "--quotes",
+      arity = "1",
+      paramLabel = "true|false",
+      description = "Whether quotes enclose cells. Default: true, with a check for stray ones.")
+  private Boolean quotes;
+
+  @Option(
+      names = "--missing-values",
+      paramLabel = "A,B",
+      description = "More markers of a missing value in every column, such as 999,-9.")
+  private String missingValues;
+
+  @Option(
+      names = "--encoding",
+      description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: auto.")
+  private TextEncoding encoding;
+
+  /** What the command line states, by the keys under {@code data} in a site's file. */
+  public Map<String, Object> stated() {
+    Usage.require(
+        !decimalComma || !decimalPoint,
+        "--decimal-comma and --decimal-point contradict each other: give one");
+    Map<String, Object> keys = new HashMap<>();
+    keys.put("decimal-comma", (decimalComma || decimalPoint) ? decimalComma : null);
+    keys.put("encoding", encoding);
+    keys.put("delimiter", delimiter);
+    keys.put("sheet", sheet);
+    keys.put("header-line", headerLine);
+    keys.put("footer-rows", footerRows);
+    keys.put("quotes", quotes);
+    keys.put(
+        "missing-values", missingValues == null ? null : List.of(missingValues.split(" *, *", -1)));
+    keys.values().removeIf(Objects::isNull);
+    return keys;
+  }
+}

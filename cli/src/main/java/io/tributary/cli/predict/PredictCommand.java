@@ -1,0 +1,411 @@
+package io.tributary.cli.predict;
+
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.model.ModelPath;
+import io.tributary.cli.options.NewOutput;
+import io.tributary.cli.options.TableOptions;
+import io.tributary.cli.progress.Counted;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Pictures;
+import io.tributary.client.data.Rows;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableReading;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.Word;
+import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.Objective;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.page.CsvCells;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.training.TextClassifier;
+import io.tributary.training.pretrained.BaseTokenizers;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
+import io.tributary.training.tokens.TextTokenizer;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.commons.csv.CSVFormat;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary predict}: a model's answers to new rows or texts. */
+@Command(
+    name = "predict",
+    description = {
+      "Predict for new rows, pictures or texts. This needs only the model directory.",
+      "The answers are a CSV file: each row as it came, then prediction, probabilities and a note."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tributary predict --model DIR --data new.csv --out answers.csv",
+      "  tributary predict --model DIR --config site.yaml --data new.csv --explain",
+      "  tributary predict --model DIR --data mails.csv --text body --threshold 0.9"
+    })
+final class PredictCommand extends Verb {
+  private static final int EXPLAINED_COLUMNS = 3;
+
+  @Option(
+      names = "--model",
+      converter = ModelPath.class,
+      paramLabel = "DIR",
+      required = true,
+      description = ModelPath.HELP)
+  private Path model;
+
+  @Option(
+      names = "--data",
+      required = true,
+      description =
+          "A CSV, Excel, Parquet or JSON Lines file, a query (with --config), a picture or a folder of them. It needs no label.")
+  private Path data;
+
+  @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
+  private Path out;
+
+  @Option(
+      names = "--threshold",
+      description =
+          "With two classes: answer the second if its probability is above this."
+              + " Default: 0.5.")
+  private Double threshold;
+
+  @Option(
+      names = "--explain",
+      description =
+          "Tables: name the three columns that moved each answer most, compared with the"
+              + " middle of their ranges.")
+  private boolean explain;
+
+  @Option(
+      names = "--text",
+      split = ",",
+      description = "Texts: the columns to read. Default: those of --config, or the column `text`.")
+  private List<String> text;
+
+  @Mixin private TableOptions tables;
+
+  private final Counted shown = new Counted();
+  private List<String> classes; // null for a number
+  private char point; // before decimals, as the table has it
+  private int rows;
+  private int unanswered;
+
+  /** What is said of one row; without values, the note says why. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Answer(double[] values, String explanation, String note) {}
+
+  @Override
+  public Integer call() throws IOException {
+    ModelDirectory directory = new ModelDirectory(model);
+    ModelDescription description = directory.description();
+    TableConfig table = description.table();
+    Usage.require(
+        table != null || Objective.of(description.config()) == Objective.CLASSIFICATION,
+        model
+            + " holds no model of tables and no classifier of texts: `tributary generate` continues"
+            + " a text, and an external network needs its own program");
+    Usage.require(
+        table != null || !explain,
+        "--explain is for tables, but the model reads texts: leave it out");
+    Usage.require(
+        table == null || text == null,
+        "--text is for texts, but the model reads a table: leave it out");
+    classes = table != null ? table.label().classes() : description.classes();
+    if (table == null && classes == null) {
+      classes =
+          IntStream.range(0, description.textConfig().head().classes())
+              .mapToObj(Integer::toString)
+              .toList();
+    }
+    Usage.require(
+        threshold == null
+            || (threshold > 0 && threshold < 1 && classes != null && classes.size() == 2),
+        "--threshold is " + threshold + " but must be between 0 and 1, for a model of two classes");
+    if (out != null && out.toString().matches("(?i).*\\.(xlsx?|parquet|gz)")) {
+      err()
+          .println(
+              "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
+    }
+    float[] weights = directory.weights(description);
+    warnIfPersonal(description.run());
+    if (table != null && table.image() != null) {
+      Usage.require(
+          !explain, "--explain is for tables, but the model reads pictures: leave it out");
+      answerPictures(table, weights);
+    } else if (table != null) {
+      answerRows(table, weights, tables.read(data));
+    } else {
+      answerTexts(description.textConfig(), weights, tables.read(data));
+    }
+    LiveLine.finish();
+    if (out != null) {
+      out()
+          .printf(
+              "Answered %s of %s rows in %s%s%n",
+              rows - unanswered,
+              rows,
+              out,
+              unanswered == 0 ? "" : "; the column note says why not all");
+    }
+    return unanswered == rows ? UserErrorException.Kind.FAILED.exitCode() : 0;
+  }
+
+  /** Only the ledger knows the job, so a copy of the model outside its home gets no warning. */
+  private void warnIfPersonal(String job) {
+    Path home = model.toAbsolutePath().resolve("../../..").normalize();
+    try {
+      if (Files.exists(CoordinatorHome.ledger(home))
+          && JobReader.of(home).spec(job).model().personal() != null) {
+        err()
+            .printf(
+                "warning: job %s has model.personal, and the coordinator's model has these tensors"
+                    + " untrained: take the model under finished/ in a site's home%n",
+                OneLine.of(job));
+      }
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(PredictCommand.class).debug("the model's job is not known", e);
+    }
+  }
+
+  private void answerPictures(TableConfig config, float[] weights) throws IOException {
+    float[] row = new float[config.inputs()];
+    DataSource source = tables.source(data);
+    int files = DataFiles.at(data).size();
+    Usage.require(files > 0, data + " holds no pictures: name one, or a folder of them");
+    try (TableEngine engine = new TableEngine(config, weights)) {
+      write(
+          List.of("file", "picture"),
+          false,
+          print ->
+              Pictures.read(
+                  source,
+                  DataLimits.standard(),
+                  (file, place, label, picture) -> {
+                    Optional<String> misfit = picture.misfit(config.image());
+                    if (misfit.isEmpty()) {
+                      picture.read(config.image().channels(), row);
+                    }
+                    print.accept(
+                        new String[] {file.toString(), Integer.toString(place)},
+                        misfit
+                            .map(why -> new Answer(null, "", why))
+                            .orElseGet(() -> new Answer(engine.predict(row), "", "")));
+                    shown.at("answers picture", rows, Math.max(rows, files));
+                  }));
+    }
+  }
+
+  private void answerRows(TableConfig config, float[] weights, Table table) throws IOException {
+    List<Feature> features = config.features();
+    Usage.require(
+        features.stream().allMatch(feature -> feature.scale() == null),
+        model
+            + " has columns with scale: site, and only a site knows its scaling: take the model"
+            + " under finished/ in that site's home");
+    int[] all = IntStream.range(0, table.rows()).toArray();
+    TableReading reading = new TableReading(table, IntStream.of(all), features, null).understood();
+    reading.problems().forEach(this::warn);
+    ScaledRows scaled = reading.scaled(all, features);
+    TableEngine engine = new TableEngine(config, weights);
+    float[] row = new float[features.size()];
+    write(
+        table,
+        cells -> {
+          String note = reading.note(rows);
+          if (Arrays.binarySearch(reading.usable(), rows) < 0) {
+            return new Answer(null, "", note);
+          }
+          scaled.source().read(rows, row);
+          double[] values = engine.predict(row);
+          int of = values.length <= 2 ? values.length - 1 : AnswerSums.mostProbable(values);
+          return new Answer(
+              values, explain ? explanation(features, engine.explain(row, of)) : "", note);
+        });
+  }
+
+  private void warn(DataProblem warning) {
+    err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
+  }
+
+  private static String explanation(List<Feature> features, double[] moved) {
+    return IntStream.range(0, moved.length)
+        .boxed()
+        .sorted(Comparator.comparingDouble(f -> -Math.abs(moved[f])))
+        .limit(EXPLAINED_COLUMNS)
+        .map(
+            f ->
+                String.format(
+                    Locale.ROOT,
+                    "%s %+.3f%s",
+                    features.get(f).name(),
+                    moved[f],
+                    features.get(f).categorical()
+                        ? ""
+                        : " against " + Word.of(features.get(f).middle())))
+        .collect(Collectors.joining("; "));
+  }
+
+  private void answerTexts(TextModelConfig config, float[] weights, Table table)
+      throws IOException {
+    List<String> names =
+        text != null ? text : Objects.requireNonNullElse(table.source().text(), List.of("text"));
+    List<Integer> columns = names.stream().map(name -> table.column(name, "--text")).toList();
+    table.decisions().warnings().forEach(this::warn);
+    try (TextTokenizer tokenizer =
+            BaseTokenizers.open(config, model.resolve(ModelDirectory.TOKENIZER_FILE));
+        TextClassifier classifier = new TextClassifier(config, weights, tokenizer)) {
+      write(
+          table,
+          cells -> {
+            String whole =
+                columns.stream()
+                    .map(at -> cells[at])
+                    .filter(part -> !part.isBlank())
+                    .collect(Collectors.joining("\n"));
+            double[] values = classifier.logits(whole);
+            if (values.length == 0) {
+              return new Answer(null, "", "no text");
+            }
+            double unused = TableEngine.softmax(values);
+            return new Answer(
+                values, "", classifier.truncates(whole) ? "truncated to model.context-length" : "");
+          });
+    }
+  }
+
+  /** Reads the file once more: a table keeps neither long texts nor the names of its rows. */
+  private void write(Table table, Function<String[], Answer> answers) throws IOException {
+    Consumer<Boolean> unchanged =
+        same ->
+            Usage.require(
+                same, data + " has changed while it was read: try again; a query needs ORDER BY");
+    write(
+        table.names(),
+        table.decisions().decimalComma(),
+        print -> {
+          Rows.ofTable(
+              table.source(),
+              DataLimits.standard(),
+              names ->
+                  (file, line, cells) -> {
+                    unchanged.accept(table.holds(rows, cells));
+                    print.accept(cells, answers.apply(cells));
+                    shown.at("answers row", rows, table.rows());
+                  });
+          unchanged.accept(rows == table.rows());
+        });
+  }
+
+  private void write(
+      List<String> names, boolean comma, Consumer<BiConsumer<String[], Answer>> lines)
+      throws IOException {
+    LiveLine.show(shown);
+    point = comma ? ',' : '.';
+    List<String> heads = new ArrayList<>(names);
+    heads.add("prediction");
+    Stream.ofNullable(classes)
+        .flatMap(List::stream)
+        .forEach(name -> heads.add("probability of " + name));
+    if (explain) {
+      heads.add(classes != null && classes.size() == 2 ? "towards " + classes.get(1) : "moved by");
+    }
+    heads.add("note");
+    NewOutput.text(
+        out,
+        out(),
+        writer -> {
+          CSVFormat csv =
+              CSVFormat.RFC4180
+                  .builder()
+                  .setRecordSeparator('\n')
+                  .setDelimiter(point == ',' ? ';' : ',')
+                  .get();
+          csv.printRecord(writer, printable(heads.stream()));
+          lines.accept(
+              (cells, answer) -> {
+                try {
+                  csv.printRecord(
+                      writer, printable(Stream.concat(Stream.of(cells), said(answer).stream())));
+                  rows++;
+                } catch (IOException e) {
+                  throw UserErrorException.failed(
+                      "the answers cannot be written ("
+                          + OneLine.of(e)
+                          + "): make room, or name another --out",
+                      e);
+                }
+              });
+        });
+  }
+
+  /** Neither a terminal nor a spreadsheet must obey a cell. Numbers stay as they came. */
+  private Object[] printable(Stream<String> cells) {
+    return cells
+        .map(cell -> out == null ? OneLine.ofEach(cell) : cell)
+        .map(cell -> Numeral.of(cell).isNumber() ? cell : CsvCells.text(cell))
+        .toArray();
+  }
+
+  private List<String> said(Answer answer) {
+    double[] values = answer.values();
+    List<String> cells = new ArrayList<>();
+    if (values == null || !Arrays.stream(values).allMatch(value -> Float.isFinite((float) value))) {
+      unanswered++;
+      cells.addAll(Collections.nCopies(classes == null ? 1 : 1 + classes.size(), ""));
+    } else if (classes == null) {
+      cells.add(Word.of(values[0]).replace('.', point));
+    } else {
+      cells.add(
+          classes.get(
+              threshold == null ? AnswerSums.mostProbable(values) : values[1] > threshold ? 1 : 0));
+      Arrays.stream(values).forEach(value -> cells.add(probability(value).replace('.', point)));
+    }
+    if (explain) {
+      cells.add(answer.explanation());
+    }
+    cells.add(answer.note());
+    return cells;
+  }
+
+  /**
+   * Four decimals; near 0 and 1 up to twelve, or the rows of a rare outcome could not be ranked.
+   */
+  static String probability(double value) {
+    double decimals = 2 - Math.floor(Math.log10(Math.min(value, 1 - value)));
+    return BigDecimal.valueOf(value)
+        .setScale((int) Math.max(4, Math.min(12, decimals)), RoundingMode.HALF_UP)
+        .toPlainString();
+  }
+}

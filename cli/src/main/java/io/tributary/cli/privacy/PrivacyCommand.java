@@ -1,0 +1,344 @@
+package io.tributary.cli.privacy;
+
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.cli.Noun;
+import io.tributary.cli.Output;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.options.SiteQuestion;
+import io.tributary.cli.progress.Counted;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.PrivacyAccount;
+import io.tributary.client.SiteConfig;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.privacy.Accountant;
+import io.tributary.common.tls.SiteName;
+import io.tributary.simulation.attack.EpsilonAudit;
+import io.tributary.training.jobs.JobFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary privacy}, and {@code client budget}: the accountant at hand. */
+@Command(
+    name = "privacy",
+    description = "Plan epsilon and noise, attack simulated jobs, audit the noise.")
+public final class PrivacyCommand extends Noun {
+  PrivacyCommand() {
+    super(Plan.class, AttackCommand.class, Audit.class);
+  }
+
+  /** Steps with noise, as options. */
+  static final class Steps {
+    @Option(names = "--rate", description = "Probability with which a step draws each record.")
+    private Double rate;
+
+    @Option(
+        names = "--records",
+        description = "The number of training records. With --batch-size, in place of --rate.")
+    private Integer records;
+
+    @Option(names = "--batch-size", description = "How many records a step draws on average.")
+    private Integer batchSize;
+
+    @Option(
+        names = "--noise",
+        description =
+            "The noise multiplier (sigma): the noise's deviation, divided by the most that"
+                + " one record can add.")
+    private Double noise;
+
+    @Option(names = "--steps", description = "Training steps in each round.")
+    private Integer steps;
+
+    @Option(names = "--rounds", description = "The number of rounds. Default: ${DEFAULT-VALUE}.")
+    private int rounds = 1;
+
+    /** Checks all options. */
+    double rate() {
+      Usage.require(
+          steps != null
+              && (rate == null
+                  ? records != null && batchSize != null
+                  : records == null && batchSize == null),
+          "state --steps, and either --rate, or --records and --batch-size");
+      return Usage.checked(
+          () -> {
+            Checks.range("--steps", steps, 1, LocalTraining.MAX_STEPS);
+            Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
+            requireNoise("--noise", noise);
+            if (rate != null) {
+              Checks.range("--rate", rate, 1e-9, 1);
+              return rate;
+            }
+            Checks.atLeast("--records", records, 1);
+            Checks.atLeast("--batch-size", batchSize, 1);
+            return Math.min(1, (double) batchSize / records);
+          });
+    }
+  }
+
+  private static void requireNoise(String option, Double noise) {
+    Usage.require(
+        noise == null || (noise >= 0.01 && noise <= Accountant.MAX_NOISE),
+        option + " is " + noise + " but must be 0.01 to " + Accountant.MAX_NOISE);
+  }
+
+  /** {@code privacy plan}. */
+  @Command(
+      name = "plan",
+      description =
+          "Print the epsilon that a noise gives, or the least noise that an epsilon needs.",
+      footer = {
+        "",
+        "Examples:",
+        "  tributary privacy plan --rate 0.01 --noise 1.1 --steps 1000 --delta 1e-5",
+        "  tributary privacy plan --epsilon 3 --records 400 --batch-size 16 --steps 800"
+      })
+  static final class Plan extends Verb {
+    @Mixin private Output output;
+    @Mixin private Steps steps;
+
+    @Option(names = "--epsilon", description = "The epsilon to reach, in place of --noise.")
+    private Double epsilon;
+
+    @Option(
+        names = "--delta",
+        description = "The chance that the bound fails. Default: ${DEFAULT-VALUE}.")
+    private double delta = 1e-5;
+
+    private record Answer(double epsilon, double delta, double noise, double rate, long steps) {}
+
+    @Override
+    public Integer call() {
+      double rate = steps.rate();
+      Usage.require(
+          (epsilon == null) != (steps.noise == null), "state either --noise or --epsilon");
+      try {
+        PrivacyRules.requireBounds(epsilon == null ? 1 : epsilon, delta, "");
+      } catch (IllegalArgumentException e) {
+        throw usage(e.getMessage().replace("privacy.", "--"), e);
+      }
+      Usage.require(
+          steps.records == null || delta * steps.records < 1,
+          "--delta is " + delta + " but must be below 1 / --records: lower it");
+      long all = (long) steps.steps * steps.rounds;
+      double noise =
+          epsilon == null
+              ? steps.noise
+              : Accountant.leastNoise(epsilon, delta, rate, all)
+                  .orElseThrow(
+                      () ->
+                          usage(
+                              "no noise up to "
+                                  + Accountant.MAX_NOISE
+                                  + " is enough: raise --epsilon, or take fewer --steps"));
+      Answer answer =
+          new Answer(
+              Accountant.epsilon(order -> all * Accountant.cost(rate, noise, order), delta),
+              delta,
+              noise,
+              rate,
+              all);
+      return output.print(
+          answer,
+          out ->
+              out.printf(
+                  Locale.ROOT,
+                  "epsilon %.3f (delta %s) with noise %s, for %d steps at rate %.4g%n",
+                  answer.epsilon(),
+                  PrivacyAccount.shown(delta),
+                  noise,
+                  all,
+                  rate));
+    }
+  }
+
+  /** {@code privacy audit}. */
+  @Command(
+      name = "audit",
+      description = {
+        "Measure a lower bound of a job's epsilon, and compare it with the accountant's.",
+        "1,000 invented records (canaries) go through a site's private steps. The exit code is 1 if more leaks than the accountant allows. See docs/reference/attacks.md."
+      },
+      footer = {"", "Example:", "  tributary privacy audit --job examples/attacks/audit.yaml"})
+  static final class Audit extends Verb {
+    @Mixin private Output output;
+
+    @Option(
+        names = "--job",
+        required = true,
+        description =
+            "A job with privacy.protect: record. Its rounds, steps and batch size are used.")
+    private Path job;
+
+    @Option(
+        names = "--noise",
+        description = "The noise multiplier. Default: the one that the job's epsilon needs.")
+    private Double noise;
+
+    @Option(
+        names = "--values",
+        description =
+            "The length of each canary's gradient; the job's model is not used. Short gradients make the audit weaker. Default: ${DEFAULT-VALUE}.")
+    private int values = 100_000;
+
+    @Override
+    public Integer call() {
+      requireNoise("--noise", noise);
+      Usage.requireRange("--values", values, 1, 500_000);
+      JobSpec stated = JobFiles.read(job);
+      Usage.require(
+          stated.protectsRecords() && stated.rounds() > 0,
+          job + " has no epsilon to audit: state privacy.protect: record, and rounds");
+      Counted shown = new Counted();
+      LiveLine.show(shown);
+      EpsilonAudit.Result found =
+          new EpsilonAudit(stated, values, new SecureRandom())
+              .run(
+                  noise,
+                  done ->
+                      shown.at(
+                          "audits step", done, (long) stated.rounds() * stated.local().steps()));
+      LiveLine.finish();
+      int unused =
+          output.print(
+              found,
+              out -> {
+                out.printf(
+                    Locale.ROOT,
+                    "%d canaries, %d steps at rate %.4g with noise %s.%n",
+                    EpsilonAudit.CANARIES,
+                    found.steps(),
+                    found.rate(),
+                    found.noise());
+                out.printf(
+                    "Of %d guesses, %d were right. Guessing from the job's public seed got %d right.%n",
+                    EpsilonAudit.GUESSES, found.right(), found.rightBySeed());
+                out.printf(
+                    Locale.ROOT,
+                    "epsilon is at least %.2f by this audit (95 %% sure), and at most %.2f by the accountant (delta %s).%n",
+                    found.lowerBound(),
+                    found.epsilon(),
+                    PrivacyAccount.shown(found.delta()));
+                out.println(
+                    found.refutes()
+                        ? "THE AUDIT HAS FOUND MORE THAN THE ACCOUNTANT ALLOWS: do not use this build for private jobs, and report it as SECURITY.md says."
+                        : found.epsilon() >= found.mostShown()
+                            ? String.format(
+                                Locale.ROOT,
+                                "This proves nothing: an audit can show %.2f at most. Audit with a smaller privacy.epsilon.",
+                                found.mostShown())
+                            : "The audit has found no defect. That is no proof that there is none.");
+              });
+      return found.refutes() ? UserErrorException.Kind.FAILED.exitCode() : 0;
+    }
+  }
+
+  /** {@code client budget}. */
+  @Command(
+      name = "budget",
+      description = "Show how much privacy (epsilon) this site has spent, run by run.",
+      footer = {
+        "",
+        "Examples:",
+        "  tributary client budget --config site.yaml",
+        "  tributary client budget --config site.yaml --add study-2025 \\",
+        "      --rate 0.01 --noise 1.1 --steps 1000"
+      })
+  public static final class Budget extends SiteQuestion {
+    @Mixin private Steps steps;
+
+    @Option(
+        names = "--add",
+        paramLabel = "NAME",
+        description =
+            "Enter a use of the data that this home does not know, with --noise, --steps"
+                + " and --rate. This cannot be undone. Stop the client first.")
+    private String add;
+
+    @Option(
+        names = "--judge-noise",
+        description = "With --add: the noise of one evaluation a round on held-out records.")
+    private Double judgeNoise;
+
+    @Override
+    public Integer call() throws IOException {
+      SiteConfig site = site();
+      if (add != null) {
+        Usage.require(
+            SiteName.ifValid(add).isPresent() && steps.noise != null,
+            "--add needs --noise, and a name of 1 to 63 of a-z 0-9 . _ -");
+        requireNoise("--judge-noise", judgeNoise);
+        PrivacyAccount.add(
+            site, add, steps.rounds, steps.noise, steps.rate(), steps.steps, judgeNoise);
+      } else {
+        Usage.require(
+            steps.noise == null && steps.steps == null && judgeNoise == null,
+            "--noise and --steps go with --add NAME: nothing was entered");
+      }
+      PrivacyAccount account = PrivacyAccount.read(site);
+      PrivacyAccount.Statement statement = account.statement();
+      for (String run : account.strangeRuns(site.homePath())) {
+        err()
+            .printf(
+                "This site has the log of run %s, but no record of work for it. That is normal"
+                    + " if it took no part. If it did, and its home was restored from a backup"
+                    + " since, enter the run by --add %1$s.%n",
+                run);
+      }
+      if (!account.lostRuns().isEmpty()) {
+        err()
+            .printf(
+                "WARNING: this home is an older backup, and lacks what was spent in %s. Run `client accept-restore`.%n",
+                String.join(", ", account.lostRuns()));
+      }
+      if (statement.budget() != null && statement.spent() > statement.budget()) {
+        err().println("WARNING: the budget is exceeded.");
+      }
+      return output.print(
+          statement,
+          out -> {
+            out.printf(
+                "%-32s %8s %12s %15s %8s%n",
+                "run", "updates", "evaluations", "missing rounds", "epsilon");
+            statement
+                .runs()
+                .forEach(
+                    run ->
+                        out.printf(
+                            Locale.ROOT,
+                            "%-32s %8d %12d %15d %8.2f%s%n",
+                            run.run(),
+                            run.updates(),
+                            run.evaluations(),
+                            run.missingRounds(),
+                            run.epsilon(),
+                            run.underWay() ? "  under way" : ""));
+            out.printf(
+                Locale.ROOT,
+                "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Runs"
+                    + " together cost less than the sum of their epsilons.%n",
+                statement.spent(),
+                PrivacyAccount.shown(statement.delta()),
+                statement.withRunsUnderWay());
+            out.println(
+                statement.budget() == null
+                    ? "This site has no budget: it also takes jobs without privacy, which no"
+                        + " epsilon covers."
+                    : "Budget: "
+                        + statement.budget()
+                        + ". Jobs without privacy from before it was stated are not covered.");
+          });
+    }
+  }
+}

@@ -1,0 +1,249 @@
+package io.tributary.cli.sweep;
+
+import io.tributary.cli.Output;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.job.JobChanges;
+import io.tributary.cli.simulate.Score;
+import io.tributary.cli.simulate.SimulateCommand;
+import io.tributary.cli.simulate.Study;
+import io.tributary.cli.simulate.Trials;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.training.jobs.JobFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Unmatched;
+
+/** {@code tributary sweep}: one job in every combination of some values, with several seeds. */
+@Command(
+    name = "sweep",
+    description = {
+      "Simulate a job with every combination of some values and several seeds. Prints mean and"
+          + " standard deviation of each, writes a plot, and prints the best one as a job.",
+      "After a kill, the same command goes on. With more values or seeds it runs only the new ones. See"
+          + " docs/reference/simulation.md."
+    },
+    footer = {
+      "",
+      "Every other option is one of `tributary simulate`: --data, --sites, --partition, --test,"
+          + " --rounds, --cluster and so on.",
+      "",
+      "Examples:",
+      "  tributary sweep --job job.yaml --data all.csv --sites 20 --seeds 5 \\",
+      "      --vary local.learning-rate=0.01,0.03,0.1 \\",
+      "      --vary aggregation.rule=weighted-mean,median",
+      "  tributary sweep --job job.yaml --data all.csv --sites 20 \\",
+      "      --vary partition=iid,dirichlet:0.5 \\",
+      "      --vary 'server={optimizer: sgd},{optimizer: adam, learning-rate: 0.01}'"
+    })
+final class SweepCommand extends Verb {
+  @Option(names = "--job", required = true, description = "The job's YAML file.")
+  private Path job;
+
+  @Option(
+      names = "--vary",
+      paramLabel = "KEY=A,B,C",
+      description =
+          "A key of the job with its values, each as YAML; or an option of simulate without its"
+              + " dashes, such as partition. May be repeated.")
+  private List<String> varied = new ArrayList<>();
+
+  @Option(
+      names = "--seeds",
+      description =
+          "The number of seeds for each setting, from --seed upwards. Default: ${DEFAULT-VALUE}.")
+  private int seeds = 3;
+
+  @Option(names = "--seed", description = "The first seed. Default: the job's.")
+  private Long seed;
+
+  @Option(
+      names = "--by",
+      paramLabel = "SCORE",
+      description =
+          "What makes a setting the best: ${COMPLETION-CANDIDATES}. Default: rounds if the job has"
+              + " a target, else loss.")
+  private Score by;
+
+  @Option(
+      names = "--trainer",
+      paramLabel = "WORD",
+      arity = "1..*",
+      parameterConsumer = SimulateCommand.AllTheRest.class,
+      description = "The command of a trainer, as for simulate. It must be the last option.")
+  private List<String> trainer;
+
+  @Mixin private Study.Options options;
+  @Mixin private Output output;
+  @Unmatched private List<String> others = new ArrayList<>();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    JobSpec stated = JobFiles.read(job, () -> siteCount(settings("").get(0)));
+    List<Study.Setting> settings = settings(stated.name());
+    Path folder = options.folder(stated.name());
+    Study study = new Study(job, "--vary", settings, seed, seeds, folder, options, err());
+    List<Trials> all = study.run(out());
+    if (all.isEmpty()) {
+      return 0;
+    }
+    Score score = by != null ? by : all.get(0).has(Score.ROUNDS) ? Score.ROUNDS : Score.LOSS;
+    List<Trials> ranked =
+        all.stream()
+            .filter(Trials::completed)
+            .sorted(
+                Comparator.comparingDouble((Trials each) -> each.badness(score))
+                    .thenComparingDouble(each -> each.badness(Score.LOSS)))
+            .toList();
+    List<Score> shown =
+        Stream.of(score, Score.ROUNDS, Score.LOSS, Score.ACCURACY, Score.RMSE)
+            .distinct()
+            .filter(each -> ranked.stream().anyMatch(trials -> trials.has(each)))
+            .toList();
+    Usage.require(
+        ranked.isEmpty() || shown.contains(score),
+        "--by is %s but these runs have no such score: take one of %s. The runs are kept"
+            .formatted(score, shown));
+    Sheet.Table table = table(all, ranked, shown);
+    List<Sheet.Section> sections = new ArrayList<>(List.of(table));
+    shown.stream()
+        .filter(each -> each != Score.ROUNDS)
+        .forEach(each -> sections.add(Trials.chart(each, ranked)));
+    Map<String, Object> json = study.conclude("Sweep of " + stated.name(), all, sections);
+    json.put("settings", all.stream().map(Trials::summary).toList());
+    List<String> more = new ArrayList<>(Trials.failures(all));
+    if (!ranked.isEmpty()) {
+      Study.Setting best = settings.get(all.indexOf(ranked.get(0)));
+      Path file = folder.resolve("best").resolve("job.yaml"); // beside the runs it would be one
+      String yaml =
+          "# The best by %s%s: %s\n# tributary simulate --job %s %s\n%s"
+              .formatted(
+                  score,
+                  ranked.get(0).mean(score) == null ? " is unknown, so by loss" : "",
+                  best.name(),
+                  file,
+                  String.join(" ", best.options()),
+                  JobChanges.ofFile(job, "--vary", best.set(), () -> siteCount(best)));
+      Files.createDirectories(file.getParent());
+      DurableFiles.write(file, yaml.getBytes(StandardCharsets.UTF_8));
+      json.put("best", best.name());
+      json.put("bestJob", file.toString());
+      more.add("\n" + yaml.strip());
+    }
+    output.print(
+        json,
+        text -> {
+          Study.print(text, table, json);
+          more.forEach(text::println);
+        });
+    return ranked.isEmpty() ? UserErrorException.Kind.FAILED.exitCode() : 0;
+  }
+
+  private static int siteCount(Study.Setting setting) {
+    return SimulateCommand.of(setting.options()).siteCount();
+  }
+
+  private Sheet.Table table(List<Trials> all, List<Trials> ranked, List<Score> shown) {
+    List<String> heads = new ArrayList<>(List.of("setting"));
+    shown.forEach(score -> heads.addAll(List.of(score.toString(), "spread")));
+    heads.addAll(List.of("seeds", "place"));
+    List<List<Object>> rows = new ArrayList<>();
+    for (Trials trials : all) {
+      List<Object> row = new ArrayList<>(List.of(trials.name()));
+      shown.forEach(score -> row.addAll(trials.cells(score)));
+      row.addAll(List.of(seeds, trials.completed() ? ranked.indexOf(trials) + 1 : "failed"));
+      rows.add(row);
+    }
+    return new Sheet.Table("Mean and standard deviation", heads, rows);
+  }
+
+  /** Every combination; the last key changes fastest. */
+  private List<Study.Setting> settings(String name) {
+    List<String> common = new ArrayList<>(others);
+    if (trainer != null) {
+      common.add("--trainer");
+      common.addAll(trainer);
+    }
+    Usage.require(
+        others.stream().noneMatch(word -> word.startsWith("--next-of")),
+        "a sweep makes its own folder of jobs: name it by --out, and leave out --next-of");
+    List<Study.Setting> settings =
+        List.of(new Study.Setting(varied.isEmpty() ? name : "", Map.of(), common));
+    Set<String> keys = new HashSet<>();
+    for (String each : varied) {
+      String[] parts = each.split("=", 2);
+      Usage.require(
+          parts.length == 2,
+          "--vary is " + each + " but must be like local.learning-rate=0.01,0.03,0.1");
+      String key = parts[0];
+      Usage.require(
+          !key.equals("seed"), "--vary seed: say --seeds N, and --seed for the first one");
+      Usage.require(keys.add(key), "--vary has " + key + " twice: list its values once");
+      List<String> values = values(key, parts[1]);
+      Study.requireFew((long) settings.size() * values.size());
+      boolean isOption = !key.equals("rounds") && SimulateCommand.hasOption("--" + key);
+      Usage.require(
+          !isOption
+              || !Set.of("job", "out", "workers", "next-of", "cluster", "trainer").contains(key),
+          "--vary " + key + ": that is the same for all runs of a sweep");
+      List<Study.Setting> product = new ArrayList<>();
+      for (Study.Setting before : settings) {
+        for (String value : values) {
+          Map<String, String> set = new LinkedHashMap<>(before.set());
+          List<String> words = new ArrayList<>(before.options());
+          if (isOption) {
+            words.add(0, "--" + key + "=" + value);
+          } else {
+            set.put(key, value);
+          }
+          product.add(
+              new Study.Setting((before.name() + " " + key + "=" + value).strip(), set, words));
+        }
+      }
+      settings = product;
+    }
+    for (Map.Entry<String, String> same :
+        Map.of("rounds", "rounds", "round.cohort", "cohort", "round.quorum", "quorum").entrySet()) {
+      Usage.require(
+          !keys.contains(same.getKey())
+              || others.stream().noneMatch(word -> word.matches("--" + same.getValue() + "(=.*)?")),
+          "--%s would undo --vary %s: leave one of them out"
+              .formatted(same.getValue(), same.getKey()));
+    }
+    return settings;
+  }
+
+  /** Cuts at the commas that stand outside of brackets. */
+  private static List<String> values(String key, String list) {
+    List<String> values = new ArrayList<>();
+    for (int at = 0, from = 0, depth = 0; at <= list.length(); at++) {
+      char c = at < list.length() ? list.charAt(at) : ',';
+      depth += c == '{' || c == '[' ? 1 : c == '}' || c == ']' ? -1 : 0;
+      if (c == ',' && (depth == 0 || at == list.length())) {
+        String value = list.substring(from, at).strip();
+        Usage.require(
+            !value.isEmpty() && !values.contains(value),
+            "--vary %s=%s has an empty value, or one twice: list each once".formatted(key, list));
+        values.add(value);
+        from = at + 1;
+      }
+    }
+    return values;
+  }
+}

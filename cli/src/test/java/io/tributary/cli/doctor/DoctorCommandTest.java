@@ -1,0 +1,122 @@
+package io.tributary.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.client.process.EngineRules;
+import io.tributary.client.process.EngineTrials;
+import io.tributary.client.process.TrialResult;
+import io.tributary.training.DeviceReport;
+import io.tributary.training.GpuCard;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+class DoctorCommandTest {
+  private static final List<GpuCard> CARDS =
+      List.of(
+          new GpuCard("A10", Optional.of(new GpuCard.ComputeCapability(8, 6)), 24L << 30, "580.1"),
+          new GpuCard(
+              "H100", Optional.of(new GpuCard.ComputeCapability(9, 0)), 80L << 30, "580.1"));
+
+  private record Ran(int exitCode, String out) {}
+
+  /** Stands for a build for CUDA. */
+  private record OnCards(TrialResult ofDl4j) implements EngineTrials {
+    @Override
+    public boolean dl4jHasCuda() {
+      return true;
+    }
+
+    @Override
+    public TrialResult dl4j(OptionalInt gpu) {
+      return ofDl4j;
+    }
+
+    @Override
+    public TrialResult pyTorch(EngineRules rules, String device) {
+      return new TrialResult(!device.equals("cuda:0"), device);
+    }
+  }
+
+  private static Ran run(Supplier<DeviceReport> reader, String... arguments) {
+    return run(EngineTrials.INSTALLED, reader, arguments);
+  }
+
+  private static Ran run(EngineTrials trials, Supplier<DeviceReport> reader, String... arguments) {
+    StringWriter out = new StringWriter();
+    CommandLine commandLine =
+        new CommandLine(new DoctorCommand(reader, () -> CARDS, trials))
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            .setOut(new PrintWriter(out));
+    return new Ran(
+        commandLine.execute(
+            Stream.concat(Stream.of("--python", "./no-python"), Stream.of(arguments))
+                .toArray(String[]::new)),
+        out.toString());
+  }
+
+  private static DeviceReport report() {
+    return new DeviceReport("1.0", "CUDA", "Card", "CUBLAS", 1, 2, 4, 1L << 30, 0, 0, 1L << 28);
+  }
+
+  @Test
+  void showsBackendEveryCardThreadsMemoryTlsAndAdvice() {
+    Ran ran = run(DoctorCommandTest::report);
+    assertThat(ran.exitCode()).isZero();
+    assertThat(ran.out())
+        .contains("java ", "CUDA", "CUBLAS, 1 thread", "2 threads", "tls", "1,024 MiB")
+        .contains("H100, compute capability 9.0, 81,920 MiB, driver 580.1")
+        .contains("dl4j on card 1    no: its kernels", "No engine can use card 1 yet")
+        .containsPattern("pytorch on card 0 no: .*no-python")
+        .doesNotContain("dl4j on card 0    no:");
+  }
+
+  @Test
+  void aBackendThatCannotStartIsExplainedBesideAllElse() {
+    Ran ran =
+        run(
+            () -> {
+              throw new IllegalStateException("CUDA is not there");
+            });
+    assertThat(ran.exitCode()).isEqualTo(1);
+    assertThat(ran.out()).contains("none: CUDA is not there", "java ", "tls", "H100");
+  }
+
+  @Test
+  void machinesGetOneJsonObject() {
+    assertThat(run(DoctorCommandTest::report, "--output", "json").out().strip())
+        .startsWith("{\"tributary\"")
+        .endsWith("says what to install.\"]}")
+        .hasLineCount(1);
+  }
+
+  @Test
+  void aCardThatFitsButFailsItsTrialIsNotCalledGoodNorTouchedAgain() {
+    Ran ran =
+        run(
+            new OnCards(new TrialResult(false, "exit code 134")),
+            () -> {
+              throw new AssertionError("the backend was loaded");
+            });
+    assertThat(ran.exitCode()).isOne();
+    assertThat(ran.out())
+        .contains(
+            "dl4j on card 0    no: exit code 134", "No engine can use card 0", "device: 'cuda:1'");
+  }
+
+  @Test
+  void aSelfTestNamesAllThatFailed() {
+    Ran ran =
+        run(new OnCards(new TrialResult(true, "agrees")), DoctorCommandTest::report, "--self-test");
+    assertThat(ran.exitCode()).isOne();
+    assertThat(ran.out())
+        .contains("dl4j on card 0    yes: agrees", "federation        yes")
+        .containsPattern("(?m)FAILED: pytorch on card 0, dl4j on card 1$");
+  }
+}

@@ -1,0 +1,56 @@
+package io.tributary.cli.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.RoundRecord;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class JobTextsTest {
+  @Test
+  void aRoundSaysWhyItHasNoLossAndWhyASiteWasDropped() {
+    RoundRecord.HeldOut none =
+        new RoundRecord.HeldOut(null, 300, 100, "no loss: 1 of 4 sites", List.of());
+    RoundRecord round =
+        new RoundRecord(
+            "job",
+            5,
+            1,
+            "committed",
+            "",
+            "",
+            List.of(),
+            List.of(new RoundRecord.Site("b", "dropped", "not back", 1, 0, null, null, null)),
+            "aa",
+            "bb",
+            none,
+            0,
+            0,
+            1,
+            0,
+            null);
+    JobStatus status =
+        new JobStatus(
+            "job",
+            "completed",
+            null,
+            5,
+            5,
+            null,
+            null,
+            null,
+            "bb",
+            List.of(),
+            List.of(round),
+            0,
+            0,
+            1,
+            null);
+    StringWriter text = new StringWriter();
+    JobTexts.status(new PrintWriter(text, true), status);
+    assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");
+  }
+}
