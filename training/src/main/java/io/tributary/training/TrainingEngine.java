@@ -9,7 +9,7 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
-import io.tributary.training.examples.SingleTexts;
+import io.tributary.training.examples.RecordExamples;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -234,7 +234,7 @@ public final class TrainingEngine implements AutoCloseable {
   }
 
   /** The model in use on one text at a time, until the engine's next task. */
-  public RecordModel byRecord(float[] base, SingleTexts texts) {
+  public RecordModel byRecord(float[] base, RecordExamples texts) {
     boolean headOnly = FrozenFeatures.serve(config);
     float[] parameters = headOnly ? frozen().use(base) : base.clone();
     LanguageModelEngine model = headOnly ? frozen : trainingEngine(1);

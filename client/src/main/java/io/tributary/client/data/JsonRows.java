@@ -8,7 +8,11 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Path;
@@ -22,9 +26,11 @@ final class JsonRows {
   private static final int MAX_NUMBER_CHARS = 64;
   private static final int MAX_NAME_CHARS = 1_000;
   private static final int MAX_MESSAGE_CHARS = 200;
+  private static final ObjectReader TREES =
+      Json.MAPPER.reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-  /** What a key of a JSON object holds; a list or an object has no text. */
-  record Value(JsonToken kind, String text) {
+  /** What a key of a JSON object holds; a list or an object has a tree in place of a text. */
+  record Value(JsonToken kind, String text, JsonNode tree) {
     /** As a cell of a table. */
     String cell() {
       return kind == JsonToken.VALUE_NULL
@@ -94,8 +100,11 @@ final class JsonRows {
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       String name = parser.currentName();
       JsonToken kind = parser.nextToken();
-      values.put(name, new Value(kind, kind.isScalarValue() ? parser.getText() : null));
-      parser.skipChildren();
+      values.put(
+          name,
+          kind.isScalarValue()
+              ? new Value(kind, parser.getText(), null)
+              : new Value(kind, null, TREES.readTree(parser)));
     }
     if (parser.nextToken() != null) {
       throw new BadTextException("the line goes on after its object: put each on its own line");

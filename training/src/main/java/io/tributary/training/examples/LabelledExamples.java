@@ -1,6 +1,5 @@
 package io.tributary.training.examples;
 
-import io.tributary.common.random.CounterRandom;
 import io.tributary.training.engine.TokenBatch;
 import java.util.stream.IntStream;
 
@@ -13,10 +12,6 @@ import java.util.stream.IntStream;
  * trained on may then be held out. Texts that read alike are all on one side.
  */
 public final class LabelledExamples implements SplitExamples {
-  private static final long SPLIT_STREAM = CounterRandom.streamOf("held-out texts");
-  private static final long FNV_OFFSET = 0xCBF29CE484222325L;
-  private static final long FNV_PRIME = 0x100000001B3L;
-
   private final LabelledTexts texts;
   private final TokenMarks marks;
   private final int contextLength;
@@ -24,8 +19,7 @@ public final class LabelledExamples implements SplitExamples {
   private final int[] heldOut;
 
   /**
-   * Splits the texts. Where chance leaves one side empty, as it may among few texts, the text of
-   * the lowest draw is held out, or that of the highest is trained on.
+   * Splits the texts.
    *
    * @param texts at least 2
    * @param contextLength T of the model
@@ -46,34 +40,14 @@ public final class LabelledExamples implements SplitExamples {
     this.texts = texts;
     this.marks = marks;
     this.contextLength = contextLength;
-    double[] draws = new double[texts.count()];
-    boolean[] held = new boolean[texts.count()];
-    int lowest = 0;
-    int highest = 0;
-    int heldCount = 0;
-    for (int i = 0; i < draws.length; i++) {
-      draws[i] = draw(texts.get(i), seed);
-      held[i] = draws[i] < heldOutShare;
-      heldCount += held[i] ? 1 : 0;
-      lowest = draws[i] < draws[lowest] ? i : lowest;
-      highest = draws[i] >= draws[highest] ? i : highest; // another one, if all are equal
-    }
-    if (heldCount == 0) {
-      held[lowest] = true;
-    } else if (heldCount == held.length) {
-      held[highest] = false;
-    }
-    this.heldOut = IntStream.range(0, held.length).filter(i -> held[i]).toArray();
-    this.training = IntStream.range(0, held.length).filter(i -> !held[i]).toArray();
+    HeldOutSplit split =
+        new HeldOutSplit(texts.count(), i -> read(texts.get(i)), heldOutShare, seed);
+    this.heldOut = split.heldOut();
+    this.training = split.training();
   }
 
-  /** Uniform in [0, 1), by the tokens that a model reads of the text. */
-  private double draw(LabelledTexts.Labelled text, long seed) {
-    long hash = FNV_OFFSET;
-    for (int i = text.start(); i < text.start() + kept(text); i++) {
-      hash = (hash ^ texts.text().token(i)) * FNV_PRIME;
-    }
-    return new CounterRandom(CounterRandom.deriveSeed(seed, hash), SPLIT_STREAM).nextDouble();
+  private IntStream read(LabelledTexts.Labelled text) {
+    return IntStream.range(text.start(), text.start() + kept(text)).map(texts.text()::token);
   }
 
   private int kept(LabelledTexts.Labelled text) {

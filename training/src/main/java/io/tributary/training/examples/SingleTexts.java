@@ -8,7 +8,7 @@ import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 
 /** A site's texts one by one: no example reaches from one text into the next. */
-public final class SingleTexts {
+public final class SingleTexts implements RecordExamples {
   private final TextTokens tokens;
   private final TokenMarks marks;
 
@@ -42,7 +42,7 @@ public final class SingleTexts {
         };
   }
 
-  /** Whether the job can make an example of a text. */
+  @Override
   public boolean isUsable(int index) {
     Text text = texts.apply(index);
     return windows == null
@@ -50,11 +50,7 @@ public final class SingleTexts {
         : text.end() - text.start() >= 2;
   }
 
-  /**
-   * Fills a batch of one with each example of a text in turn, and runs {@code filled} on it.
-   *
-   * @param whole whether windows cover the text; else there is one, at a random place
-   */
+  @Override
   public void fill(
       int index, boolean whole, RandomGenerator random, TokenBatch batch, Runnable filled) {
     if (!isUsable(index)) {
