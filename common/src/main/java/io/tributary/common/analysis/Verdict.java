@@ -1,0 +1,41 @@
+package io.tributary.common.analysis;
+
+import java.util.List;
+
+/**
+ * What one rule says of some rows.
+ *
+ * @param rule what must hold; the coordinator may hear it
+ * @param breaches where it does not, and the remedy; they stay with whoever has the rows
+ */
+public record Verdict(String rule, List<String> breaches) {
+  /** Of a rule that has one way to be broken. */
+  public static Verdict of(String rule, boolean holds, String breach) {
+    return new Verdict(rule, holds ? List.of() : List.of(breach));
+  }
+
+  /** The rule that there are no rows, or enough. */
+  public static Verdict ofRows(long rows, int leastCell) {
+    return of(
+        "at least " + leastCell + " rows are used, or none",
+        !isSmall(rows, leastCell),
+        "there are fewer: take columns with fewer missing values");
+  }
+
+  /** Whether a count could point at persons. */
+  public static boolean isSmall(long count, int leastCell) {
+    return count > 0 && count < leastCell;
+  }
+
+  /** Whether nothing breaks the rule. */
+  public boolean holds() {
+    return breaches.isEmpty();
+  }
+
+  /** For whoever has the rows. */
+  public String sentence() {
+    return holds()
+        ? "holds: " + rule
+        : "BROKEN: " + rule + " (" + String.join("; ", breaches) + ")";
+  }
+}

@@ -1,0 +1,2 @@
+/** What all exact analyses share: a state goes to the sites, and sums of integers come back. */
+package io.tributary.common.analysis;
