@@ -1,0 +1,150 @@
+package io.tributary.common.page;
+
+import static io.tributary.common.page.Sheet.oneLine;
+
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.store.Sha256;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Writes a sheet as HTML. Every text is escaped. */
+final class Html {
+
+  /** With more, a live page has five fixed columns, and lays out only the rows in sight. */
+  private static final int LONG_ROWS = 200;
+
+  private Html() {}
+
+  static String page(List<Section> sections) {
+    String style = PageServer.resource("page.css").replace("\r", "");
+    String hash =
+        Base64.getEncoder()
+            .encodeToString(Sha256.begin().digest(style.getBytes(StandardCharsets.UTF_8)));
+    return """
+    <!doctype html><html lang=en><meta charset=utf-8><meta name=viewport content="width=device-width, initial-scale=1">
+    <meta http-equiv=Content-Security-Policy content="default-src 'none'; img-src data:; style-src 'sha256-%s'">
+    <title>%s</title><style>%s</style><p class=name>Tributary</p><main>
+    %s
+    </main></html>
+    """
+        .formatted(
+            hash,
+            escaped(sections.get(0).title()),
+            style,
+            sections.stream().map(Section::html).collect(Collectors.joining("\n")));
+  }
+
+  static String head(String title, Cell state, List<String> verbs, Map<String, Cell> facts) {
+    StringBuilder out =
+        new StringBuilder("<section><div class=top><h1>" + escaped(title) + "</h1>");
+    for (String verb : verbs) {
+      out.append(
+          "<button data-verb='"
+              + escaped(verb)
+              + "' data-job='"
+              + escaped(title)
+              + "'>"
+              + escaped(
+                  verb.equals("submit")
+                      ? "New job"
+                      : Character.toUpperCase(verb.charAt(0)) + verb.substring(1))
+              + "</button>");
+    }
+    cell(Cell.of(state.text(), state.look()), "p role=status", out.append("</div>"));
+    return out + "</p>" + bar(state.done(), state.total()) + list(facts) + "</section>";
+  }
+
+  static String facts(String title, Map<String, Cell> facts) {
+    return "<section><h2>" + escaped(title) + "</h2>" + list(facts) + "</section>";
+  }
+
+  static String table(String title, List<String> heads, List<List<Object>> rows) {
+    StringBuilder out = new StringBuilder("<section><h2>" + escaped(title) + "</h2>");
+    if (rows.isEmpty()) {
+      return out + "<p>None yet.</p></section>";
+    }
+    out.append(
+        "<div class="
+            + (rows.size() > LONG_ROWS ? "'rows long'" : "rows")
+            + " tabindex=0 role=region aria-label='"
+            + escaped(title)
+            + "'><table><thead><tr>");
+    heads.forEach(head -> out.append("<th scope=col>").append(escaped(head)));
+    out.append("<tbody>");
+    for (List<Object> row : rows) {
+      out.append("<tr>");
+      row.forEach(value -> cell(Cell.of(value), "td", out));
+    }
+    return out + "</table></div></section>";
+  }
+
+  static String text(String title, String text) {
+    return "<section><details><summary>"
+        + escaped(title)
+        + "</summary><pre>"
+        + text.lines().map(Html::escaped).collect(Collectors.joining("\n"))
+        + "</pre></details></section>";
+  }
+
+  static String picture(String title, String caption, byte[] png) {
+    return "<section><h2>%s</h2><p>%s</p><img alt=\"%2$s\" src=\"data:image/png;base64,%s\"></section>"
+        .formatted(escaped(title), escaped(caption), Base64.getEncoder().encodeToString(png));
+  }
+
+  private static void cell(Cell cell, String tag, StringBuilder out) {
+    out.append('<')
+        .append(tag)
+        .append(
+            cell.look() == Look.PLAIN
+                ? ""
+                : " class=" + cell.look().name().toLowerCase(Locale.ROOT))
+        .append('>')
+        .append(bar(cell.done(), cell.total()));
+    out.append(
+        cell.look() == Look.JOB
+            ? "<a href='#job="
+                + URLEncoder.encode(cell.text(), StandardCharsets.UTF_8)
+                + "'>"
+                + escaped(cell.text())
+                + "</a>"
+            : escaped(cell.text()));
+  }
+
+  private static String list(Map<String, Cell> facts) {
+    StringBuilder out = new StringBuilder("<dl>");
+    facts.forEach(
+        (name, value) -> {
+          cell(value, "dd", out.append("<div><dt>").append(escaped(name)));
+          out.append("</div>");
+        });
+    return out + "</dl>";
+  }
+
+  private static String bar(long done, long total) {
+    return total > 0
+        ? "<progress aria-hidden=true value=" + done + " max=" + total + "></progress>"
+        : "";
+  }
+
+  static String escaped(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c < ' ' || c > '~' || "&<>\"'".indexOf(c) >= 0) {
+        return oneLine(text)
+            .replace("&", "&amp;")
+            .replace("<", "&lt;")
+            .replace(">", "&gt;")
+            .replace("\"", "&quot;")
+            .replace("'", "&#39;");
+      }
+    }
+    return text;
+  }
+}
