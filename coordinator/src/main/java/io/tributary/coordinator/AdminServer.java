@@ -233,7 +233,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
                 into.gauge(
                     "round.dropped.sites",
                     "Asked in the last round, but not in its model",
-                    last.sites().size() - JobSheet.updates(last),
+                    last.sites().size() - JobFigures.updates(last),
                     run);
                 into.gauge(
                     "held.out.loss",

@@ -4,271 +4,64 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 
 import com.google.protobuf.ByteString;
-import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
-import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.Caller;
-import io.tributary.common.wire.ChunkSet;
-import io.tributary.common.wire.Digest;
-import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
-import io.tributary.common.wire.v1.BaseRequest;
-import io.tributary.common.wire.v1.Consent;
-import io.tributary.common.wire.v1.Envelope;
-import io.tributary.common.wire.v1.JobNews;
-import io.tributary.common.wire.v1.RefusalCode;
-import io.tributary.common.wire.v1.Verdict;
-import io.tributary.coordinator.job.JobMasks;
-import io.tributary.coordinator.job.JobRunner;
+import io.tributary.coordinator.ActiveJobs.Job;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
-import io.tributary.coordinator.job.ModelReference;
 import io.tributary.coordinator.job.Pace;
-import io.tributary.coordinator.job.RoundRecord;
-import io.tributary.coordinator.job.SiteGateway;
-import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
-import io.tributary.coordinator.ledger.LedgerException;
-import io.tributary.coordinator.ledger.ModelRow;
-import io.tributary.coordinator.ledger.NewestMap;
-import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.coordinator.store.FileModelStore;
 import io.tributary.coordinator.store.ImportedModels;
-import io.tributary.coordinator.store.JobDirectory;
-import io.tributary.coordinator.store.LedgerRoundJournal;
-import io.tributary.coordinator.store.SpoolUploadStore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes jobs from QUEUED to their end, as many side by side as there are slots, and shares the
- * sites among them. The ledger says where each one stands; what is here is only what this process
- * does about it. The methods of {@link Jobs} may be called on any thread and take every question to
- * the owner's, to which all else but {@link #uploads} is confined.
+ * Takes jobs from QUEUED to their end, as many side by side as there are slots. The ledger says
+ * where each one stands; what is here is only what this process does about it. The methods of
+ * {@link Jobs} may be called on any thread and take every question to the owner's, to which all
+ * else is confined.
  */
 final class ServedJobs implements Jobs {
   private static final Logger LOG = LoggerFactory.getLogger(ServedJobs.class);
   static final String PAUSED_BY_OPERATOR = "paused by its operator";
   static final String STOPPED_BY_OPERATOR = "stopped by its operator";
 
-  /** Most ended jobs whose status and summary are kept; of older ones the ledger tells the rest. */
-  private static final int MAX_KEPT = 16;
-
   /** What the operator has asked of an active job and waits for. */
   private record Asked(boolean stop, CompletableFuture<JobRow> answer) {}
-
-  /** How long a job may have the turn, and see every site, without beginning anything. */
-  static final long TURN_MILLIS = 2_000;
-
-  /** Longest wait of a job for stewards and quiet hours; then its own deadlines run again. */
-  private static final long MAX_PARKED_MILLIS = RoundRules.MAX_WAIT_MILLIS;
-
-  /** How often one site may call the operator about one job. */
-  private static final int MAX_EVENTS = 32;
-
-  private record Stores(SpoolUploadStore uploads, FileModelStore models) {}
-
-  /**
-   * One job, with all that belongs to it alone. To its runner it is the sites: an offer leases the
-   * site to the job, the task's outcome frees it. What the job tells a site about older tasks
-   * passes whoever the site works for.
-   */
-  final class Job implements SiteGateway {
-    private final JobRow row;
-    private final SpoolUploadStore uploads;
-    private final JobTimer timer = new JobTimer(ports.timer());
-    private final JobRunner runner;
-    private final SortedSet<SiteName> participants = new TreeSet<>();
-    private final Set<SiteName> unable = new HashSet<>(); // the log has said so
-    private final Map<SiteName, Verdict> absent = new HashMap<>(); // kept while a site is away
-    private boolean parked; // too few sites agree: it holds no slot, and its clock stands still
-    private boolean waitedTooLong;
-    private final Map<SiteName, Integer> events = new HashMap<>();
-    private Runnable cancelPatience = () -> {};
-
-    private Job(JobRow row, Stores stores, Consumer<RoundRecord> journal) {
-      this.row = row;
-      this.uploads = stores.uploads();
-      this.runner =
-          new JobRunner(
-              row,
-              limits,
-              pace,
-              ports.owner(),
-              timer,
-              ports.clock(),
-              this,
-              uploads,
-              stores.models(),
-              ledger,
-              journal,
-              ports.crash(),
-              ports
-                  .siteVerifier()
-                  .filter(any -> row.spec().masksUpdates())
-                  .map(verifier -> new JobMasks(row, ledger, verifier, ports.disk())),
-              ports.remote().isPresent());
-      ports.test().ifPresent(runner::judgeOn);
-    }
-
-    /** As it was when it was taken up. */
-    JobRow row() {
-      return row;
-    }
-
-    String runId() {
-      return row.runId();
-    }
-
-    /** Plays it. */
-    JobRunner runner() {
-      return runner;
-    }
-
-    /** Its spools; chunks reach them from the connections directly. */
-    SpoolUploadStore uploads() {
-      return uploads;
-    }
-
-    @Override
-    public boolean send(SiteName site, Envelope message) {
-      if (message.hasOpenRequest() && lacking(site, this).isPresent()) {
-        return false;
-      }
-      if (message.hasTaskOffer()) {
-        TaskId task = TaskId.fromProto(message.getTaskOffer().getKey());
-        if (!leases.lease(row.runId(), site, task)) {
-          return false; // the job is about to hear that it does not see this site any more
-        }
-        leasesChanged();
-        participants.add(site);
-        sites.countFor(row.runId(), site);
-        return sites.send(
-            site,
-            message.toBuilder()
-                .setTaskOffer(
-                    message.getTaskOffer().toBuilder().setJobJson(version(site).spelling(row)))
-                .build());
-      }
-      boolean sent = sites.send(site, message);
-      if (message.hasTaskOutcome()) {
-        ended(site, TaskId.fromProto(message.getTaskOutcome().getKey()));
-      }
-      return sent;
-    }
-
-    /** A task has ended, whether or not its site could be told. */
-    void ended(SiteName site, TaskId task) {
-      leases.release(row.runId(), site, task);
-      leasesChanged();
-    }
-
-    @Override
-    public void sendModel(SiteName site, TaskId task, ModelReference model, ChunkSet lacking) {
-      if (leases.mayUse(row.runId(), site)) {
-        sites.sendModel(row.runId(), site, task, model, lacking);
-      }
-    }
-
-    @Override
-    public void stopModel(SiteName site) {
-      sites.stopModel(row.runId(), site);
-    }
-
-    @Override
-    public void refuse(SiteName site, RefusalCode code, String reason) {
-      sites.refuse(site, code, reason);
-    }
-
-    @Override
-    public void disconnect(SiteName site, String reason) {
-      sites.disconnect(site, reason);
-    }
-
-    /** Every site that has worked for this job, or may: sites of other jobs have no part in it. */
-    @Override
-    public void broadcast(Envelope message) {
-      SortedSet<SiteName> told = new TreeSet<>(participants);
-      for (SiteName site : sites.names()) {
-        if (leases.mayUse(row.runId(), site)) {
-          told.add(site);
-        }
-      }
-      if (message.hasFarewell()) {
-        closed.tellEnded(told, message);
-      } else {
-        told.forEach(site -> sites.send(site, message));
-      }
-    }
-
-    @Override
-    public long movedBytes(SiteName site) {
-      return sites.movedBytes(site);
-    }
-
-    @Override
-    public long bytesUp() {
-      return sites.bytesUp(row.runId());
-    }
-
-    @Override
-    public long bytesDown() {
-      return sites.bytesDown(row.runId());
-    }
-  }
 
   private final Path home;
   private final Ledger ledger;
   private final WireLimits limits;
-  private final Pace pace;
   private final CoordinatorCore.Options options;
   private final CoordinatorCore.Ports ports;
   private final ConnectedSites sites;
   private final ClosedJobs closed;
-  private final BaseSender bases;
-  private final ClientScheduler leases = new ClientScheduler();
-  private final Map<String, Stores> examined = new HashMap<>();
-  private final Map<String, Job> byId = new LinkedHashMap<>();
-  private final Map<String, SpoolUploadStore> spools = new ConcurrentHashMap<>();
-  private final Map<SiteName, List<String>> capabilities = new HashMap<>();
-  private boolean settlePosted;
-  private Optional<Runnable> turnTimer = Optional.empty();
   private final JobViews views;
+  private final ActiveJobs active;
+  private final JobStores stores;
+  private final JobStatuses statuses;
   private final Map<String, Asked> asked = new HashMap<>();
-  private final Map<String, JobStatus> lastStatuses = new NewestMap<>(MAX_KEPT);
-  private final Map<String, JobSummary> summaries = new NewestMap<>(MAX_KEPT);
   private final Map<String, CompletableFuture<JobSummary>> ends = new HashMap<>();
   private CompletableFuture<Void> idle = new CompletableFuture<>();
   final CompletableFuture<Throwable> failed = new CompletableFuture<>();
@@ -289,13 +82,23 @@ final class ServedJobs implements Jobs {
     this.home = home;
     this.ledger = ledger;
     this.limits = limits;
-    this.pace = pace;
     this.options = options;
     this.ports = ports;
     this.sites = sites;
     this.closed = closed;
-    this.bases = new BaseSender(home, limits, ports, sites);
     this.views = new JobViews(ledger, home, states(asked));
+    BaseSender bases = new BaseSender(home, limits, ports, sites);
+    this.active =
+        new ActiveJobs(
+            ledger, limits, pace, ports, sites, closed, bases, () -> audit, this::startQueued);
+    this.stores =
+        new JobStores(
+            home, ledger, limits, options, ports, runId -> active.find(runId).map(Job::runner));
+    this.statuses = new JobStatuses(views, active, sites);
+  }
+
+  ActiveJobs active() {
+    return active;
   }
 
   // ---- what is asked from other threads ----
@@ -322,23 +125,12 @@ final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<List<JobView>> list() {
-    return ask(() -> views.all().stream().map(this::withAbsent).toList());
-  }
-
-  private JobView withAbsent(JobView view) {
-    return find(view.runId())
-        .flatMap(job -> job.runner.absence())
-        .map(why -> Kinds.with(view, "reason", why))
-        .orElse(view);
+    return ask(statuses::list);
   }
 
   @Override
   public CompletableFuture<JobDetails> show(String name) {
-    return ask(
-        () -> {
-          JobRow job = views.named(name);
-          return new JobDetails(withAbsent(views.of(job)), statusOf(job));
-        });
+    return ask(() -> statuses.details(name));
   }
 
   @Override
@@ -348,12 +140,7 @@ final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobStatus> status() {
-    return ask(
-        () ->
-            all().stream()
-                .min(Comparator.comparing(job -> job.parked))
-                .map(this::liveStatus)
-                .orElseGet(() -> statusOf(views.newest())));
+    return ask(statuses::current);
   }
 
   @Override
@@ -445,7 +232,7 @@ final class ServedJobs implements Jobs {
   CompletableFuture<Void> examine() {
     return CompletableFuture.allOf(
         ledger.jobs(JobState.LIVE, Integer.MAX_VALUE).stream()
-            .map(this::examine)
+            .map(stores::examine)
             .toArray(CompletableFuture[]::new));
   }
 
@@ -466,7 +253,7 @@ final class ServedJobs implements Jobs {
             row.name(),
             row.name());
       } else if (row.state().isEnded()) {
-        completeRecords(row);
+        stores.completeRecords(row);
         clearAway(row); // a crash may have come between a job's end and its clearing up
       }
     }
@@ -478,8 +265,8 @@ final class ServedJobs implements Jobs {
     for (JobRow row : ledger.jobs(Set.of(JobState.QUEUED), Integer.MAX_VALUE)) {
       if (suspending
           || failure.isPresent()
-          || count() - leases.parkedJobs() >= options.maxRunningJobs()
-          || count() >= CoordinatorConfig.Limits.MOST_RUNNING_JOBS) {
+          || active.slotsTaken() >= options.maxRunningJobs()
+          || active.count() >= CoordinatorConfig.Limits.MOST_RUNNING_JOBS) {
         return;
       }
       ledger.setJobState(row.runId(), JobState.RUNNING, "");
@@ -514,9 +301,21 @@ final class ServedJobs implements Jobs {
     }
   }
 
+  private Job assemble(JobRow row) {
+    try {
+      return active.add(row, stores.open(row), stores.journal(row));
+    } catch (IOException e) {
+      throw failed(
+          ("the coordinator cannot use %s (%s); nothing is lost: put that right and start it again,"
+                  + " it goes on where it stood")
+              .formatted(CoordinatorHome.job(home, row.name()).root(), OneLine.of(e)),
+          e);
+    }
+  }
+
   private void begin(Job job) {
     job.runner().start();
-    settle();
+    active.settle();
   }
 
   private <T> void onOwner(CompletableFuture<T> work, BiConsumer<T, Throwable> then) {
@@ -541,8 +340,8 @@ final class ServedJobs implements Jobs {
   }
 
   private void finished(Job job, Optional<JobSummary> summary) {
-    lastStatuses.put(job.runId(), job.runner().status());
-    remove(job);
+    statuses.rested(job);
+    active.remove(job);
     Optional<Asked> wish = Optional.ofNullable(asked.remove(job.runId()));
     if (failure.isPresent()) {
       wish.ifPresent(waiting -> waiting.answer().completeExceptionally(failure.get()));
@@ -570,7 +369,7 @@ final class ServedJobs implements Jobs {
       return;
     }
     if (now.state().isEnded()) {
-      summaries.put(now.runId(), summary.orElseThrow());
+      statuses.ended(now, summary.orElseThrow());
     }
     if (now.state().isEnded() || suspending) { // this process will not see another end
       Optional.ofNullable(ends.remove(now.runId()))
@@ -591,7 +390,7 @@ final class ServedJobs implements Jobs {
 
   private void clearAway(JobRow row) {
     onOwner(
-        eraseSpools(row),
+        stores.eraseSpools(row),
         (nothing, broken) -> {
           if (broken != null) {
             LOG.warn("job={} its spools were not cleared away", row.name(), broken);
@@ -640,7 +439,7 @@ final class ServedJobs implements Jobs {
 
   private CompletableFuture<JobRow> ask(JobRow row, boolean stop) {
     requireServing();
-    Job job = find(row.runId()).orElseThrow();
+    Job job = active.find(row.runId()).orElseThrow();
     Asked before = asked.get(row.runId());
     Asked now =
         new Asked(
@@ -652,7 +451,7 @@ final class ServedJobs implements Jobs {
     } else if (before == null) {
       job.runner().pause(PAUSED_BY_OPERATOR);
     }
-    settle();
+    active.settle();
     return now.answer();
   }
 
@@ -660,11 +459,10 @@ final class ServedJobs implements Jobs {
     if (failure.isPresent()) {
       return CompletableFuture.failedFuture(failure.get());
     }
-    JobSummary known = summaries.get(row.runId());
-    if (known != null || row.state().isEnded()) {
-      return CompletableFuture.completedFuture(known == null ? views.summary(row) : known);
-    }
-    return ends.computeIfAbsent(row.runId(), runId -> new CompletableFuture<>());
+    return statuses
+        .summary(row)
+        .map(CompletableFuture::completedFuture)
+        .orElseGet(() -> ends.computeIfAbsent(row.runId(), runId -> new CompletableFuture<>()));
   }
 
   // ---- the whole queue ----
@@ -679,7 +477,7 @@ final class ServedJobs implements Jobs {
   private void answerIdle() {
     if (failure.isPresent()) {
       idle.completeExceptionally(failure.get());
-    } else if (count() == 0 && (suspending || ledger.countJobs(JobState.LIVE) == 0)) {
+    } else if (active.count() == 0 && (suspending || ledger.countJobs(JobState.LIVE) == 0)) {
       idle.complete(null);
       idle = new CompletableFuture<>(); // for whoever asks when there are jobs again
     }
@@ -691,7 +489,7 @@ final class ServedJobs implements Jobs {
       return;
     }
     suspending = true;
-    all().forEach(job -> job.runner().suspend(reason));
+    active.all().forEach(job -> job.runner().suspend(reason));
     answerIdle();
   }
 
@@ -709,7 +507,7 @@ final class ServedJobs implements Jobs {
               audit.event("failed", "", "The coordinator has stopped: " + why);
               sites.admitNoMore();
               try {
-                all().forEach(job -> job.runner().abandon(why));
+                active.all().forEach(job -> job.runner().abandon(why));
                 ends.values().forEach(end -> end.completeExceptionally(cause));
                 answerIdle();
               } finally {
@@ -732,35 +530,6 @@ final class ServedJobs implements Jobs {
             .orElse(JobViews.label(row.state()));
   }
 
-  /** A job sees a site that has not agreed as away; people are told whether it is connected. */
-  private JobStatus liveStatus(Job job) {
-    JobStatus status = job.runner().status();
-    return job.absent.isEmpty() && job.unable.isEmpty() ? status : withConnections(status);
-  }
-
-  /**
-   * A runner knows neither of sites that keep away from its job, nor of what came after its end.
-   */
-  private JobStatus withConnections(JobStatus status) {
-    Set<SiteName> there = sites.names();
-    return Kinds.with(
-        status,
-        "sites",
-        status.sites().stream()
-            .map(site -> Kinds.with(site, "connected", there.contains(new SiteName(site.site()))))
-            .toList());
-  }
-
-  private JobStatus statusOf(JobRow row) {
-    return find(row.runId())
-        .map(this::liveStatus)
-        .or(
-            () ->
-                Optional.ofNullable(lastStatuses.get(row.runId()))
-                    .map(last -> withConnections(JobViews.in(last, row))))
-        .orElseGet(() -> views.status(row, sites.names()));
-  }
-
   /** Throws when this process takes nothing up any more. */
   private void requireServing() {
     if (suspending || failure.isPresent()) {
@@ -779,233 +548,10 @@ final class ServedJobs implements Jobs {
     return JobViews.label(row.state()) + (row.reason().isEmpty() ? "" : " (" + row.reason() + ")");
   }
 
-  // ---- a job's directories and stores ----
-
   /** The directory of a job's models, by the job's name. */
   Path models(String name) {
     return CoordinatorHome.job(home, name).models();
   }
-
-  /**
-   * Fails when what a job rests on is damaged, and changes nothing; what was read is not read a
-   * second time when the job is taken up now.
-   */
-  private CompletableFuture<Void> examine(JobRow row) {
-    Stores stores = stores(row);
-    CompletableFuture<Void> sound =
-        CompletableFuture.allOf(
-            stores.models().examine(), stores.uploads().examine(options.discardDamaged()));
-    if (row.state() == JobState.RUNNING) {
-      examined.put(row.runId(), stores);
-      return sound;
-    }
-    return sound.thenCompose(nothing -> stores.uploads().close()); // it is taken up later
-  }
-
-  private Stores stores(JobRow row) {
-    FileModelStore models =
-        new FileModelStore(
-            CoordinatorHome.job(home, row.name()).modelDirectory(),
-            row,
-            limits,
-            CheckedMean.of(row.spec().aggregator(), row.spec().local()),
-            ledger,
-            ports.signer(),
-            ports.clock(),
-            ports.disk(),
-            ports.crash(),
-            options.keepSpools());
-    ports.remote().ifPresent(models::sumBy);
-    return new Stores(uploads(row), models);
-  }
-
-  private SpoolUploadStore uploads(JobRow row) {
-    JobDirectory directory = CoordinatorHome.job(home, row.name());
-    return new SpoolUploadStore(
-        directory.spool(),
-        directory.keys(),
-        options.keepSpools() ? Optional.of(directory.kept()) : Optional.empty(),
-        row,
-        ledger,
-        ports.signer(),
-        ports.clock(),
-        options.encryption(),
-        ports.disk(),
-        ports.crash(),
-        (site, task, done, total) ->
-            ports
-                .owner()
-                .execute(
-                    () ->
-                        find(row.runId())
-                            .ifPresent(
-                                job -> job.runner().uploadAdvanced(site, task, done, total))));
-  }
-
-  /** Brings {@code rounds.jsonl} of a job that ended before this start level with the ledger. */
-  private void completeRecords(JobRow row) {
-    Path file = CoordinatorHome.job(home, row.name()).rounds();
-    try {
-      LedgerRoundJournal.complete(row.runId(), ledger, file);
-    } catch (IOException | LedgerException e) {
-      LOG.warn("job={} {} may lack records: {}", row.name(), file, e.toString());
-    }
-  }
-
-  /** Erases what an ended job still has on disk, but for its models and what is to be kept. */
-  private CompletableFuture<Void> eraseSpools(JobRow row) {
-    return Files.isDirectory(CoordinatorHome.job(home, row.name()).spool())
-        ? uploads(row).jobEnded()
-        : CompletableFuture.completedFuture(null);
-  }
-
-  // ---- the jobs at work, and the sites that they share ----
-
-  /**
-   * Takes a job up; nothing happens before its runner is started. Sites that owe it a task are its
-   * own.
-   *
-   * @throws UserErrorException when its directories cannot be used
-   */
-  private Job assemble(JobRow row) {
-    JobDirectory directory = CoordinatorHome.job(home, row.name());
-    try {
-      directory.create();
-      Stores stores =
-          Optional.ofNullable(examined.remove(row.runId())).orElseGet(() -> stores(row));
-      Job job =
-          new Job(
-              row,
-              stores,
-              LedgerRoundJournal.open(row.runId(), ledger, directory.rounds(), ports.disk()));
-      byId.put(job.runId(), job);
-      spools.put(job.runId(), job.uploads());
-      leases.join(job.runId());
-      restoreLeases(job);
-      return job;
-    } catch (IOException e) {
-      throw failed(
-          ("the coordinator cannot use %s (%s); nothing is lost: put that right and start it again,"
-                  + " it goes on where it stood")
-              .formatted(directory.root(), OneLine.of(e)),
-          e);
-    }
-  }
-
-  /** A site that still owed a task when the last process ended is this job's until that is over. */
-  private void restoreLeases(Job job) {
-    int round = ledger.head(job.runId()).map(ModelRow::round).orElse(0) + 1;
-    Optional<AttemptRow> open =
-        ledger
-            .attempt(job.runId(), round)
-            .filter(attempt -> attempt.phase() == AttemptRow.Phase.OPEN);
-    for (TaskRow task : open.map(AttemptRow::tasks).orElse(List.of())) {
-      if (task.state().equals(TaskRow.WORKING)) {
-        boolean unusedFree =
-            leases.restore(
-                job.runId(),
-                task.site(),
-                new TaskId(job.runId(), round, task.attempt(), TaskId.Kind.TRAIN));
-      }
-    }
-  }
-
-  /** A job is not worked on any more. */
-  private void remove(Job job) {
-    byId.remove(job.runId());
-    job.cancelPatience.run();
-    spools.remove(job.runId());
-    leases.leave(job.runId());
-    settle();
-    sites.forget(job.runId());
-  }
-
-  Optional<Job> find(String runId) {
-    return Optional.ofNullable(byId.get(runId));
-  }
-
-  /** All, oldest first. */
-  private Collection<Job> all() {
-    return List.copyOf(byId.values());
-  }
-
-  int count() {
-    return byId.size();
-  }
-
-  /** Where a job's chunks go; may be asked on any thread. */
-  Optional<SpoolUploadStore> uploads(String runId) {
-    return Optional.ofNullable(spools.get(runId));
-  }
-
-  /** A site is there, or there again. */
-  void connected(SiteName site) {
-    leases.connected(site);
-    settle();
-    all().forEach(job -> job.runner().memberConnected(site));
-  }
-
-  /** A site is gone. */
-  void disconnected(SiteName site) {
-    leases.disconnected(site);
-    settle();
-  }
-
-  /** Only the site that owes a task gets that task's base model. */
-  void baseAsked(SiteName site, BaseRequest request) {
-    TaskId task = TaskId.fromProto(request.getKey());
-    taskOf(site)
-        .filter(task::equals)
-        .flatMap(owed -> find(owed.runId()))
-        .map(job -> job.row.spec().model().base())
-        .ifPresent(base -> bases.asked(site, task, base, request.getLackingChunks()));
-  }
-
-  /** The task that a site owes, if it owes one. */
-  Optional<TaskId> taskOf(SiteName site) {
-    return leases.taskOf(site);
-  }
-
-  /** Leases have changed in the middle of a job's step: {@link #settle} when the step is over. */
-  private void leasesChanged() {
-    if (!settlePosted) {
-      settlePosted = true;
-      ports
-          .owner()
-          .execute(
-              () -> {
-                settlePosted = false;
-                settle();
-              });
-    }
-  }
-
-  /** Tells every job what has changed for it. Never called from within a job's step. */
-  void settle() {
-    byId.values().forEach(this::park);
-    List<ClientScheduler.Change> changes = leases.settle();
-    while (!changes.isEmpty()) { // ends: only an offer moves the turn, and there are so many sites
-      changes.forEach(this::tell);
-      changes = leases.settle();
-    }
-    byId.values()
-        .forEach(
-            job ->
-                job.timer.standStill(
-                    (job.parked || leases.isHeldUp(job.runId())) && !job.runner.isOpening()));
-    watchTurn();
-  }
-
-  /**
-   * Notes what a site's client can do, before it is {@link #connected}: a job sees only those that
-   * can do it.
-   */
-  void capable(SiteName site, List<String> can) {
-    capabilities.put(site, can);
-    all().forEach(job -> announce(job.row, site));
-  }
-
-  // ---- what sites are told of jobs, and what they answer ----
 
   private void announce(JobRow row) {
     views.changed();
@@ -1023,133 +569,6 @@ final class ServedJobs implements Jobs {
         || (row.state() == JobState.PAUSED && !row.reason().equals(PAUSED_BY_OPERATOR))) {
       audit.event(state, row.name(), "Job " + row.name() + ": " + described(row));
     }
-    sites.names().forEach(site -> announce(row, site));
-  }
-
-  private void announce(JobRow row, SiteName site) {
-    List<String> can = capabilities.getOrDefault(site, List.of());
-    Optional<String> lacking =
-        sites.names().contains(site) ? version(site).objection(row.spec()) : Optional.empty();
-    boolean asks =
-        row.state() == JobState.RUNNING && lacking.isEmpty() && can.contains(Caller.CONSENT);
-    find(row.runId())
-        .ifPresent(
-            job -> {
-              leases.withhold(row.runId(), site, asks);
-              if (!asks && job.absent.remove(site) != null) {
-                job.runner.absent(site, null);
-              }
-              if (lacking.isEmpty() && job.unable.remove(site)) {
-                job.runner.absent(site, null);
-              } else if (lacking.isPresent() && job.unable.add(site)) {
-                LOG.warn("job={} site={} is not asked: {}", row.name(), site, lacking.get());
-                job.runner.absent(site, lacking.get());
-              }
-            });
-    if (asks || can.contains(Caller.JOB_NEWS)) {
-      ByteString json = version(site).spelling(row);
-      boolean unusedSent =
-          sites.send(
-              site,
-              Envelope.newBuilder()
-                  .setJobNews(
-                      JobNews.newBuilder()
-                          .setRunId(row.runId())
-                          .setState(JobViews.label(row.state()))
-                          .setJobDigest(Digest.sha256(json.toByteArray()).toProto())
-                          .setJobJson(asks ? json : ByteString.EMPTY))
-                  .build());
-    }
-  }
-
-  /** A site says whether it takes a job's tasks. If not, the job sees it as away. */
-  void answered(SiteName site, Consent answer) {
-    Job job = byId.get(answer.getRunId());
-    if (job == null) {
-      return;
-    }
-    boolean agrees = answer.getVerdict() == Verdict.VERDICT_AGREES;
-    String why = OneLine.of(answer.getReason());
-    Verdict before = agrees ? job.absent.remove(site) : job.absent.put(site, answer.getVerdict());
-    leases.withhold(job.runId(), site, !agrees);
-    if (!agrees) {
-      leases.taskOf(site).ifPresent(task -> leases.release(job.runId(), site, task));
-      LOG.info("job={} site={} {}", job.row.name(), site, why);
-      if (answer.getVerdict() != before
-          && answer.getVerdict() != Verdict.VERDICT_RESTS
-          && job.events.merge(site, 1, Integer::sum) <= MAX_EVENTS) {
-        audit.event(
-            answer.getVerdict() == Verdict.VERDICT_WAITS ? "waits" : "refused",
-            job.row.name(),
-            "Job %s, site %s: %s".formatted(job.row.name(), site, why));
-      }
-    }
-    job.runner.absent(site, agrees ? null : why);
-  }
-
-  private void park(Job job) {
-    job.parked =
-        !job.absent.isEmpty()
-            && !job.waitedTooLong
-            && job.runner.needsMoreThan(leases.willing(job.runId()));
-    if (leases.park(job.runId(), job.parked)) {
-      job.runner.parked(job.parked);
-      job.cancelPatience.run();
-      if (job.parked) {
-        job.cancelPatience =
-            ports
-                .timer()
-                .schedule(
-                    ports.timer().nowMillis() + MAX_PARKED_MILLIS,
-                    () -> {
-                      job.waitedTooLong = true;
-                      settle();
-                    });
-        ports.owner().execute(this::startQueued);
-      }
-    }
-  }
-
-  SiteVersion version(SiteName site) {
-    return new SiteVersion(capabilities.getOrDefault(site, Caller.CAPABILITIES));
-  }
-
-  private Optional<String> lacking(SiteName site, Job job) {
-    return version(site).objection(job.row().spec());
-  }
-
-  private void tell(ClientScheduler.Change change) {
-    Optional<JobRunner> runner =
-        find(change.runId()).filter(job -> lacking(change.site(), job).isEmpty()).map(Job::runner);
-    if (change.isSeen()) {
-      runner.ifPresent(job -> job.siteConnected(change.site()));
-    } else {
-      runner.ifPresent(job -> job.siteDisconnected(change.site()));
-    }
-  }
-
-  /** While several jobs share the sites, a look now and then keeps any of them from waiting. */
-  private void watchTurn() {
-    if (!leases.isContended()) {
-      turnTimer.ifPresent(Runnable::run);
-      turnTimer = Optional.empty();
-    } else if (turnTimer.isEmpty()) {
-      boolean idleBefore = leases.isIdleTurn();
-      turnTimer =
-          Optional.of(
-              ports
-                  .timer()
-                  .schedule(ports.timer().nowMillis() + TURN_MILLIS, () -> lookAtTurn(idleBefore)));
-    }
-  }
-
-  private void lookAtTurn(boolean idleBefore) {
-    turnTimer = Optional.empty();
-    leases.keep(
-        (runId, site) -> find(runId).filter(job -> job.runner().worksFor(site)).isPresent());
-    if (idleBefore && leases.isIdleTurn()) {
-      leases.passTurn();
-    }
-    settle();
+    sites.names().forEach(site -> active.announce(row, site));
   }
 }

@@ -23,6 +23,7 @@ import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.store.EjectedSites;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +74,8 @@ final class Sites {
   private final Executor owner;
   private final Timer timer;
   private final ConnectedSites connected;
-  private final ServedJobs jobs;
+  private final ActiveJobs jobs;
+  private final Function<String, Path> models;
   private final ClosedJobs closed;
   private final EjectedSites ejected;
   private final Ledger ledger;
@@ -90,7 +93,8 @@ final class Sites {
     this.owner = owner;
     this.timer = timer;
     this.connected = connected;
-    this.jobs = jobs;
+    this.jobs = jobs.active();
+    this.models = jobs::models;
     this.closed = closed;
     this.ejected = ejected;
     this.ledger = ledger;
@@ -185,7 +189,7 @@ final class Sites {
   private void giveUpTasks(SiteName site) {
     // A job that goes on at once may ask this very site for the next thing: so again and again.
     for (Optional<TaskId> task = jobs.taskOf(site); task.isPresent(); task = jobs.taskOf(site)) {
-      ServedJobs.Job job =
+      ActiveJobs.Job job =
           jobs.find(task.get().runId()).orElseThrow(); // one that leaves has no lease
       job.runner().siteEjected(site);
       job.ended(site, task.get());
@@ -412,7 +416,7 @@ final class Sites {
         checked(site, message.getCheckAnswer());
       } else if (message.hasModelRequest()) {
         closed
-            .model(site, message.getModelRequest(), jobs::models)
+            .model(site, message.getModelRequest(), models)
             .ifPresent(piece -> connected.send(site, piece));
       } else {
         ofTask(site, JobRunner.taskOf(message), message);
@@ -425,7 +429,7 @@ final class Sites {
   }
 
   private void ofTask(SiteName site, TaskId task, Envelope message) {
-    Optional<ServedJobs.Job> job = jobs.find(task.runId());
+    Optional<ActiveJobs.Job> job = jobs.find(task.runId());
     if (job.isEmpty()) {
       closed.outcome(site, task).ifPresent(outcome -> connected.send(site, outcome));
       return;
@@ -442,7 +446,7 @@ final class Sites {
   private void entries(SiteName site, Envelope message) {
     LogRequest request = message.getLogRequest();
     closed.receipts(site, request).forEach(receipt -> connected.send(site, receipt));
-    Optional<ServedJobs.Job> job = jobs.find(request.getRunId());
+    Optional<ActiveJobs.Job> job = jobs.find(request.getRunId());
     if (job.isPresent()) {
       job.get().runner().received(site, message);
     } else {

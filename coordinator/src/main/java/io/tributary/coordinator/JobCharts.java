@@ -1,0 +1,171 @@
+package io.tributary.coordinator;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Chart;
+import io.tributary.common.page.Sheet.Point;
+import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.page.Sheet.Series;
+import io.tributary.coordinator.job.RoundRecord;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The charts of a job's rounds, and the troubles of sites that they leave out. Only new rounds are
+ * plotted.
+ */
+final class JobCharts {
+
+  /** More thin lines would hide each other. */
+  private static final int MOST_SITE_LINES = 32;
+
+  private static final String LOSS = "all sites; lower is better";
+  private static final String SECONDS = "in all";
+  private static final String OVERHEAD = "overhead";
+  private static final String UP = "from sites";
+  private static final String DOWN = "to sites";
+
+  private final JobSpec job;
+  private final boolean large; // whether a round sends megabytes
+
+  // Of the history that was drawn last.
+  private List<RoundRecord> history;
+  private final Map<String, List<Point>> lines = new HashMap<>(); // by their legend
+  private final SortedMap<String, List<Point>> bySite = new TreeMap<>();
+  private List<Object> judgedBefore = List.of(); // who has evaluated, and on how many examples
+  private final Map<String, String> troubles = new HashMap<>(); // the newest of each site
+
+  JobCharts(JobSpec job) {
+    this.job = job;
+    this.large = job.updateBytes() * job.round().cohort() > 1_000_000;
+  }
+
+  /** The newest trouble of each site, in all that was drawn. */
+  Map<String, String> troubles() {
+    return Collections.unmodifiableMap(troubles);
+  }
+
+  /** The charts of these rounds, or the answer of a job that asks for statistics. */
+  List<Section> draw(List<RoundRecord> records) {
+    follow(records);
+    return job.asksStatistics() ? statistics(records) : charts(records);
+  }
+
+  private static List<Section> statistics(List<RoundRecord> records) {
+    return records.stream()
+        .limit(1)
+        .map(RoundRecord::heldOut)
+        .filter(first -> first != null && first.statistics() != null)
+        .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
+        .toList();
+  }
+
+  private List<Section> charts(List<RoundRecord> records) {
+    // A live history has only the newest rounds.
+    String cut = records.isEmpty() || records.get(0).round() <= 1 ? "" : ", newest rounds";
+    List<Section> charts =
+        new ArrayList<>(
+            List.of(
+                new Chart(
+                    (job.protectsRecords() ? "Held-out loss, with noise" : "Held-out loss") + cut,
+                    false,
+                    series(LOSS),
+                    job.protectsRecords() || bySite.size() > MOST_SITE_LINES
+                        ? List.of()
+                        : bySite.entrySet().stream()
+                            .map(site -> new Series(site.getKey(), List.copyOf(site.getValue())))
+                            .toList())));
+    if (!line(JobFigures.scoreName(job)).isEmpty()) {
+      charts.add(
+          new Chart(
+              "Held-out " + JobFigures.scoreName(job) + cut,
+              false,
+              series(JobFigures.scoreName(job)),
+              List.of()));
+    }
+    charts.add(new Chart("Seconds a round" + cut, true, series(SECONDS, OVERHEAD), List.of()));
+    charts.add(
+        new Chart((large ? "MB a round" : "kB a round") + cut, true, series(UP, DOWN), List.of()));
+    return charts;
+  }
+
+  /** Plots the records that are new, and forgets the points of those that are gone. */
+  private void follow(List<RoundRecord> records) {
+    int known =
+        history == null || history.isEmpty()
+            ? 0
+            : records.lastIndexOf(history.get(history.size() - 1)) + 1;
+    int oldest = known == 0 ? Integer.MAX_VALUE : records.get(0).round();
+    for (Map<String, List<Point>> kind : List.of(lines, bySite)) {
+      for (List<Point> points : kind.values()) {
+        while (!points.isEmpty() && points.get(0).round() < oldest) {
+          points.remove(0);
+        }
+      }
+      kind.values().removeIf(List::isEmpty);
+    }
+    records.subList(known, records.size()).forEach(this::plot);
+    history = records;
+  }
+
+  private void plot(RoundRecord record) {
+    List<Object> judges = new ArrayList<>();
+    for (RoundRecord.SiteLoss site :
+        record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {
+      if (site.loss() == null) {
+        troubles.put(
+            site.site(),
+            site.state() + " in the evaluation of round " + record.round() + ": " + site.reason());
+        continue;
+      }
+      judges.add(site.site());
+      judges.add(site.exampleCount());
+      if (bySite.size() <= MOST_SITE_LINES) {
+        List<Point> own = bySite.computeIfAbsent(site.site(), name -> new ArrayList<>());
+        own.add(
+            new Point(
+                record.round(),
+                site.loss(),
+                !own.isEmpty()
+                    && record.round() - own.get(own.size() - 1).round()
+                        <= (job.evaluate() == null ? 1 : job.evaluate().every())));
+      }
+    }
+    for (RoundRecord.Site site : record.sites()) {
+      if (site.reason() != null && !site.reason().endsWith("by its operator")) {
+        troubles.put(
+            site.site(), site.state() + " in round " + record.round() + ": " + site.reason());
+      }
+    }
+    if (record.heldOut() != null && record.heldOut().loss() != null) {
+      line(LOSS)
+          .add(new Point(record.round(), record.heldOut().loss(), judges.equals(judgedBefore)));
+      if (JobFigures.score(record) != null) {
+        line(JobFigures.scoreName(job))
+            .add(new Point(record.round(), JobFigures.score(record), judges.equals(judgedBefore)));
+      }
+      judgedBefore = judges;
+    }
+    if (record.outcome().equals("committed")) {
+      double unit = large ? 1e6 : 1e3;
+      line(SECONDS).add(new Point(record.round(), record.seconds(), true));
+      line(OVERHEAD).add(new Point(record.round(), record.overheadSeconds(), true));
+      line(UP).add(new Point(record.round(), record.bytesUp() / unit, true));
+      line(DOWN).add(new Point(record.round(), record.bytesDown() / unit, true));
+    }
+  }
+
+  private List<Point> line(String name) {
+    return lines.computeIfAbsent(name, any -> new ArrayList<>());
+  }
+
+  private List<Series> series(String... names) {
+    return Stream.of(names).map(name -> new Series(name, List.copyOf(line(name)))).toList();
+  }
+}

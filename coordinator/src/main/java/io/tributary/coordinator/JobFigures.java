@@ -1,0 +1,189 @@
+package io.tributary.coordinator;
+
+import static io.tributary.common.config.UserErrorException.usage;
+import static io.tributary.common.page.Sheet.facts;
+import static io.tributary.common.page.Sheet.row;
+
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.Scores;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.privacy.Accountant;
+import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.job.JobMasks;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.Ledger;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The figures and sentences that a job's live page and its report share. */
+final class JobFigures {
+  private final Ledger ledger;
+  private final JobRow row;
+  private final JobSpec job;
+
+  JobFigures(Ledger ledger, JobRow row) {
+    this.ledger = ledger;
+    this.row = row;
+    this.job = row.spec();
+  }
+
+  static JobRow named(Ledger ledger, String name) {
+    return ledger
+        .jobNamed(name)
+        .orElseThrow(
+            () ->
+                usage("there is no job " + OneLine.of(name) + ": `tributary job list` shows all"));
+  }
+
+  Section yaml() {
+    return new Sheet.Text("The job, with all defaults", ConfigReader.toYaml(job));
+  }
+
+  Cell state(String state, int round, String reason) {
+    return new Cell(
+        "Round "
+            + round
+            + " of "
+            + job.rounds()
+            + ", "
+            + (reason == null || reason.isEmpty()
+                ? state
+                : reason.startsWith(state) ? reason : state + ": " + reason),
+        look(state),
+        state.equals("running") ? Math.max(0, round - 1) : round,
+        job.rounds());
+  }
+
+  static Look look(String state) {
+    return switch (state) {
+      case "completed" -> Look.GOOD;
+      case "paused", "stopped", "late" -> Look.WARN;
+      case "failed", "aborted", "dropped", "refused" -> Look.BAD;
+      default -> Look.PLAIN;
+    };
+  }
+
+  Map<String, Cell> results(Optional<RoundRecord> kept) {
+    Optional<Scores> scores = kept.map(record -> record.heldOut().scores());
+    return facts(
+        "cohort",
+        job.round().cohort(),
+        "quorum",
+        job.round().quorum(),
+        job.keep() == JobSpec.Keep.BEST && kept.isPresent()
+            ? "held-out loss of round " + kept.get().round()
+            : "held-out loss",
+        kept.map(record -> record.heldOut().loss()).orElse(null),
+        "accuracy",
+        job.protectsRecords() ? "not reported: private" : scores.map(Scores::accuracy).orElse(null),
+        "AUC",
+        scores.map(Scores::auc).orElse(null),
+        "RMSE",
+        scores.map(Scores::rmse).orElse(null));
+  }
+
+  static long updates(RoundRecord record) {
+    return record.sites().stream().filter(site -> site.state().equals("folded")).count();
+  }
+
+  static Double score(RoundRecord record) {
+    return Optional.ofNullable(record.heldOut())
+        .map(RoundRecord.HeldOut::scores)
+        .map(scores -> scores.rmse() == null ? scores.accuracy() : scores.rmse())
+        .orElse(null);
+  }
+
+  static String scoreName(JobSpec job) {
+    return job.objective() == Objective.REGRESSION ? "RMSE" : "accuracy";
+  }
+
+  Section rounds(List<RoundRecord> listed) {
+    return new Sheet.Table(
+        "Rounds",
+        List.of(
+            "round",
+            "outcome",
+            "updates",
+            "asked",
+            "held-out loss",
+            scoreName(job),
+            "AUC",
+            "seconds",
+            "overhead seconds",
+            "bytes up",
+            "bytes down",
+            "why it closed"),
+        listed.stream()
+            .map(
+                record ->
+                    row(
+                        record.round(),
+                        Cell.of(record.outcome(), look(record.outcome())),
+                        updates(record),
+                        record.sites().size(),
+                        record.heldOut() == null ? null : record.heldOut().loss(),
+                        score(record),
+                        Optional.ofNullable(record.heldOut())
+                            .map(RoundRecord.HeldOut::scores)
+                            .map(Scores::auc)
+                            .orElse(null),
+                        record.seconds(),
+                        record.overheadSeconds(),
+                        record.bytesUp(),
+                        record.bytesDown(),
+                        record.reason()))
+            .toList());
+  }
+
+  /** What protects the updates, after these rounds. */
+  Map<String, Cell> protection(List<RoundRecord> records) {
+    String privacy =
+        job.protectsRecords()
+            ? spent(records.isEmpty() ? 0 : records.get(records.size() - 1).round() + 1)
+            : "no noise is added";
+    String masks =
+        JobMasks.members(ledger, row)
+            .map(
+                members ->
+                    "updates are masked, in sums of at least %d; %d of the members %s open a sum. Weights, metrics and evaluations are not masked"
+                        .formatted(
+                            job.round().quorum(),
+                            members.threshold(),
+                            members.names().stream()
+                                .map(SiteName::value)
+                                .collect(Collectors.joining(", "))))
+            .orElse(
+                job.masksUpdates()
+                    ? "no members yet, or a simulation that leaves the masks out"
+                    : "none: the coordinator sees each update");
+    return facts("privacy", privacy, "masks", masks);
+  }
+
+  /**
+   * What the evaluations so far have cost, which is the same at every site. Only a site knows its
+   * own account.
+   */
+  private String spent(int evaluations) {
+    PrivacyRules rules = job.privacy();
+    double sigma =
+        Accountant.leastNoise(rules.epsilon(), rules.delta(), 1, job.rounds() + 1)
+            .orElse(Accountant.MAX_NOISE);
+    return String.format(
+        Locale.ROOT,
+        "epsilon about %.1f of %s spent (delta %s)",
+        Accountant.epsilon(order -> evaluations * Accountant.cost(1, sigma, order), rules.delta()),
+        Sheet.number(rules.epsilon()),
+        Sheet.number(rules.delta()));
+  }
+}

@@ -1,0 +1,172 @@
+package io.tributary.coordinator;
+
+import static io.tributary.common.page.Sheet.facts;
+import static io.tributary.common.page.Sheet.row;
+
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.store.Sha256;
+import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.BoundedSites;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.ModelRow;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** A job's report, from all its rounds in the ledger. */
+final class JobReport {
+  private final Ledger ledger;
+  private final JobRow row;
+  private final X509Certificate root;
+  private final int published;
+  private final List<RoundRecord> history;
+
+  JobReport(Ledger ledger, String name, X509Certificate root) {
+    this.ledger = ledger;
+    this.row = JobFigures.named(ledger, name);
+    this.root = root;
+    this.published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
+    this.history = JobViews.records(ledger, row);
+  }
+
+  List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
+    Path events =
+        html.resolveSibling("tensorboard")
+            .resolve(row.runId())
+            .resolve("events.out.tfevents.0.tributary");
+    return sheet(about).write(html, replace, Map.of(events, TensorBoardEvents.of(history)));
+  }
+
+  private Sheet sheet(Map<String, Cell> about) {
+    JobSpec job = row.spec();
+    String state = JobViews.label(row.state());
+    Section log = verifiedLog();
+    JobCharts charts = new JobCharts(job);
+    List<Section> sections = new ArrayList<>(charts.draw(history));
+    if (job.asksStatistics()) { // it has no loss and no model to tell of
+      sections.add(
+          0, new Sheet.Head(job.name(), Cell.of(state), List.of(), facts("run", row.runId())));
+      return new Sheet(sections);
+    }
+    Optional<RoundRecord> kept =
+        new BestRound(job, history).kept(row.state() == JobState.COMPLETED);
+    JobFigures figures = new JobFigures(ledger, row);
+    Map<String, Cell> results = figures.results(kept);
+    results.putAll(figures.protection(history));
+    sections.add(
+        0,
+        new Sheet.Head(
+            job.name(), figures.state(state, published, row.reason()), List.of(), results));
+    sections.addAll(
+        List.of(
+            sites(kept, charts.troubles()),
+            log,
+            origin(kept, about),
+            figures.rounds(history),
+            figures.yaml()));
+    return new Sheet(sections);
+  }
+
+  private Section verifiedLog() {
+    Set<String> models =
+        history.stream()
+            .map(record -> record.round() + " " + record.modelDigest())
+            .collect(Collectors.toSet());
+    Consumer<LogEntry> requireRecord =
+        entry -> {
+          // The newest round has no record until it is evaluated.
+          if ((entry.sequence() < published || row.state() == JobState.COMPLETED)
+              && !models.contains(entry.sequence() + " " + entry.resultDigest().hex())) {
+            throw UserErrorException.failed(
+                "the ledger is damaged: it has no record of round "
+                    + entry.sequence()
+                    + " with the model that the signed log names. No report was written; make it"
+                    + " from a backup");
+          }
+        };
+    return new VerifiedLog(ledger, row, root).whole(published, requireRecord);
+  }
+
+  private Section sites(Optional<RoundRecord> kept, Map<String, String> inRounds) {
+    Map<String, String> troubles = new HashMap<>(inRounds);
+    new BoundedSites(ledger, row)
+        .among(List.of())
+        .forEach(
+            site -> troubles.merge(site.site(), site.reason(), (one, other) -> one + "; " + other));
+    SortedMap<String, Long> updates = new TreeMap<>();
+    history.forEach(
+        record ->
+            record
+                .sites()
+                .forEach(
+                    site ->
+                        updates.merge(
+                            site.site(), site.state().equals("folded") ? 1L : 0L, Long::sum)));
+    Map<String, RoundRecord.SiteLoss> reports = new HashMap<>();
+    kept.ifPresent(
+        record ->
+            record
+                .heldOut()
+                .sites()
+                .forEach(
+                    site -> {
+                      reports.put(site.site(), site);
+                      updates.putIfAbsent(site.site(), 0L);
+                    }));
+    List<List<Object>> sites = new ArrayList<>();
+    updates.forEach(
+        (name, count) -> {
+          RoundRecord.SiteLoss report =
+              reports.getOrDefault(
+                  name, new RoundRecord.SiteLoss(name, null, null, null, null, null));
+          Optional<Scores> scores = Optional.ofNullable(report.scores());
+          sites.add(
+              row(
+                  name,
+                  count,
+                  report.exampleCount(),
+                  report.loss(),
+                  scores.map(Scores::accuracy).orElse(null),
+                  scores.map(Scores::auc).orElse(null),
+                  troubles.get(name)));
+        });
+    return new Sheet.Table(
+        "Sites",
+        List.of("site", "updates", "held-out examples", "loss", "accuracy", "AUC", "last trouble"),
+        sites);
+  }
+
+  private Section origin(Optional<RoundRecord> kept, Map<String, Cell> about) {
+    Map<String, Cell> origin =
+        facts(
+            "run",
+            row.runId(),
+            "began",
+            history.isEmpty() ? null : history.get(0).startedAt(),
+            "SHA-256 of the job",
+            Cell.of(Sha256.hex(row.jobJson().toByteArray()), Look.CODE),
+            "SHA-256 of the model",
+            kept.map(record -> Cell.of(record.modelDigest(), Look.CODE)).orElse(null));
+    origin.putAll(about);
+    return new Sheet.Facts("Digests and versions", origin);
+  }
+}

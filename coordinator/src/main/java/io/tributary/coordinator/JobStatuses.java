@@ -1,0 +1,106 @@
+package io.tributary.coordinator;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.ActiveJobs.Job;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.NewestMap;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Answers where jobs stand: from a job's runner, from its last status, or from the ledger. Confined
+ * to the owner's thread.
+ */
+final class JobStatuses {
+
+  /** Most ended jobs whose status and summary are kept; of older ones the ledger tells the rest. */
+  private static final int MAX_KEPT = 16;
+
+  private final JobViews views;
+  private final ActiveJobs active;
+  private final ConnectedSites sites;
+  private final Map<String, JobStatus> lastStatuses = new NewestMap<>(MAX_KEPT);
+  private final Map<String, JobSummary> summaries = new NewestMap<>(MAX_KEPT);
+
+  JobStatuses(JobViews views, ActiveJobs active, ConnectedSites sites) {
+    this.views = views;
+    this.active = active;
+    this.sites = sites;
+  }
+
+  List<JobView> list() {
+    return views.all().stream().map(this::withAbsent).toList();
+  }
+
+  JobDetails details(String name) {
+    JobRow job = views.named(name);
+    return new JobDetails(withAbsent(views.of(job)), statusOf(job));
+  }
+
+  /** Of the oldest job at work, or else of the newest job. */
+  JobStatus current() {
+    return active.all().stream()
+        .min(Comparator.comparing(Job::isParked))
+        .map(this::liveStatus)
+        .orElseGet(() -> statusOf(views.newest()));
+  }
+
+  /** Keeps the last status of a job that has come to rest. */
+  void rested(Job job) {
+    lastStatuses.put(job.runId(), job.runner().status());
+  }
+
+  void ended(JobRow row, JobSummary summary) {
+    summaries.put(row.runId(), summary);
+  }
+
+  /** Empty until the job has ended. */
+  Optional<JobSummary> summary(JobRow row) {
+    return Optional.ofNullable(summaries.get(row.runId()))
+        .or(() -> row.state().isEnded() ? Optional.of(views.summary(row)) : Optional.empty());
+  }
+
+  private JobView withAbsent(JobView view) {
+    return active
+        .find(view.runId())
+        .flatMap(job -> job.runner().absence())
+        .map(why -> Kinds.with(view, "reason", why))
+        .orElse(view);
+  }
+
+  /** A job sees a site that has not agreed as away; people are told whether it is connected. */
+  private JobStatus liveStatus(Job job) {
+    JobStatus status = job.runner().status();
+    return job.seesAllSites() ? status : withConnections(status);
+  }
+
+  /**
+   * A runner knows neither of sites that keep away from its job, nor of what came after its end.
+   */
+  private JobStatus withConnections(JobStatus status) {
+    Set<SiteName> there = sites.names();
+    return Kinds.with(
+        status,
+        "sites",
+        status.sites().stream()
+            .map(site -> Kinds.with(site, "connected", there.contains(new SiteName(site.site()))))
+            .toList());
+  }
+
+  private JobStatus statusOf(JobRow row) {
+    return active
+        .find(row.runId())
+        .map(this::liveStatus)
+        .or(
+            () ->
+                Optional.ofNullable(lastStatuses.get(row.runId()))
+                    .map(last -> withConnections(JobViews.in(last, row))))
+        .orElseGet(() -> views.status(row, sites.names()));
+  }
+}

@@ -1,0 +1,78 @@
+package io.tributary.coordinator;
+
+import io.tributary.common.page.tensorboard.Event;
+import io.tributary.coordinator.job.RoundRecord;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+
+/** A job's rounds in the file format of TensorBoard. */
+final class TensorBoardEvents {
+
+  private TensorBoardEvents() {}
+
+  /** TensorFlow's Event messages, each between its length and masked CRC32Cs. */
+  static byte[] of(List<RoundRecord> history) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Consumer<Event.Builder> write =
+        event -> {
+          byte[] message = event.build().toByteArray();
+          for (byte[] part :
+              List.of(
+                  ByteBuffer.allocate(Long.BYTES)
+                      .order(ByteOrder.LITTLE_ENDIAN)
+                      .putLong(message.length)
+                      .array(),
+                  message)) {
+            CRC32C crc = new CRC32C();
+            crc.update(part);
+            out.writeBytes(part);
+            out.writeBytes(
+                ByteBuffer.allocate(Integer.BYTES)
+                    .order(ByteOrder.LITTLE_ENDIAN)
+                    .putInt(Integer.rotateRight((int) crc.getValue(), 15) + 0xa282ead8)
+                    .array());
+          }
+        };
+    write.accept(Event.newBuilder().setFileVersion("brain.Event:2"));
+    for (RoundRecord record : history.stream().filter(each -> each.heldOut() != null).toList()) {
+      Event.Builder event =
+          Event.newBuilder()
+              .setStep(record.round())
+              .setWallTime(
+                  Instant.parse(record.startedAt()).toEpochMilli() / 1e3 + record.seconds());
+      BiConsumer<String, Number> scalar =
+          (tag, value) ->
+              Optional.ofNullable(value)
+                  .ifPresent(
+                      known ->
+                          event
+                              .getSummaryBuilder()
+                              .addValueBuilder()
+                              .setTag(tag)
+                              .setSimpleValue(known.floatValue()));
+      scalar.accept("held-out/loss", record.heldOut().loss());
+      Optional.ofNullable(record.heldOut().scores())
+          .ifPresent(
+              scores -> {
+                scalar.accept("held-out/accuracy", scores.accuracy());
+                scalar.accept("held-out/auc", scores.auc());
+                scalar.accept("held-out/macro-f1", scores.macroF1());
+                scalar.accept("held-out/rmse", scores.rmse());
+              });
+      scalar.accept("round/updates", JobFigures.updates(record));
+      scalar.accept("round/seconds", record.seconds());
+      scalar.accept("round/overhead-seconds", record.overheadSeconds());
+      scalar.accept("round/bytes-up", record.bytesUp());
+      scalar.accept("round/bytes-down", record.bytesDown());
+      write.accept(event);
+    }
+    return out.toByteArray();
+  }
+}
