@@ -18,20 +18,27 @@ final class AnswerEvaluator {
   private long targets;
   private long right;
   private final AnswerSums.Counter counter; // of a classifier
+  private final EntityTally entities; // of a tagger
+  private final ValueTally values; // of real targets
+  private final int[] answered; // by slot, of the batch at hand
 
   /** An evaluator of batches of B sequences. */
   AnswerEvaluator(TextModelConfig config, int sequences) {
     boolean classifier = config.head().kind() == HeadRules.Kind.CLASSIFICATION;
     this.counter = classifier ? new AnswerSums.Counter(config.head().classes()) : null;
-    this.answers = classifier ? config.head().classes() : config.vocabularySize();
-    this.evaluatedSlots = classifier ? sequences : sequences * config.contextLength();
+    HeadRules head = config.head();
+    this.entities = head.kind() == HeadRules.Kind.TOKEN_CLASSIFICATION ? new EntityTally() : null;
+    this.values = head.realTargets() ? new ValueTally(head) : null;
+    this.answers = head.languageModel() ? config.vocabularySize() : head.classes();
+    this.evaluatedSlots = head.perToken() ? sequences * config.contextLength() : sequences;
+    this.answered = new int[evaluatedSlots];
   }
 
   /** Adds what a model answers to a batch. */
   void add(LanguageModelEngine model, float[] parameters, TokenBatch batch) {
     if (model instanceof FineTuningEngine sliced) {
-      sliced.logitsAtTargets(
-          parameters, batch, (logits, slot) -> add(logits, 0, batch.target(slot)));
+      sliced.logitsAtTargets(parameters, batch, (logits, slot) -> addSlot(logits, 0, batch, slot));
+      countEntities(batch);
     } else {
       add(model.logits(parameters, batch), batch);
     }
@@ -45,12 +52,24 @@ final class AnswerEvaluator {
   void add(float[] logits, TokenBatch batch) {
     for (int slot = 0; slot < evaluatedSlots; slot++) {
       if (batch.target(slot) != TokenBatch.NO_TARGET) {
-        add(logits, slot * answers, batch.target(slot));
+        addSlot(logits, slot * answers, batch, slot);
       }
+    }
+    countEntities(batch);
+  }
+
+  private void countEntities(TokenBatch batch) {
+    if (entities != null) {
+      entities.add(batch, answered);
     }
   }
 
-  private void add(float[] logits, int from, int target) {
+  private void addSlot(float[] logits, int from, TokenBatch batch, int slot) {
+    if (values != null) {
+      values.add(logits, from, batch, slot);
+      return;
+    }
+    int target = batch.target(slot);
     if (target < 0 || target >= answers) {
       throw new IllegalArgumentException(
           "target " + target + " is none of the model's " + answers + " answers");
@@ -66,6 +85,7 @@ final class AnswerEvaluator {
     loss += Math.log(sum) + largest - logits[from + target];
     targets++;
     int answer = firstOf(logits, from, largest);
+    answered[slot] = answer;
     right += answer == target && logits[from + answer] == largest ? 1 : 0; // NaN never is
     if (counter != null) {
       double[] probabilities = new double[answers];
@@ -87,6 +107,13 @@ final class AnswerEvaluator {
 
   /** All that was added. */
   Evaluation evaluation() {
-    return new Evaluation(loss, targets, right, counter == null ? AnswerSums.NONE : counter.sums());
+    if (values != null) {
+      return values.evaluation();
+    }
+    return new Evaluation(
+        loss,
+        targets,
+        right,
+        entities != null ? entities.sums() : counter == null ? AnswerSums.NONE : counter.sums());
   }
 }

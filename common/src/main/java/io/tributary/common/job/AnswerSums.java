@@ -15,9 +15,11 @@ import java.util.stream.IntStream;
  * @param counts of a classifier, for each class: its examples, how often it was the answer, how
  *     often rightly. Then for each class that has an AUC (of two the second alone): the examples of
  *     the other classes and then its own, by the probability that the model gave it, in {@link
- *     #STEPS} steps. Of a language model with a target, one number: the tokens that it had right
+ *     #STEPS} steps. Of a language model with a target, one number: the tokens that it had right.
+ *     Of entities or several labels, for each type or label: how many are expected, predicted, and
+ *     both; then the words or texts that are right
  * @param sums of a regression, in scaled units: of the squared errors, the labels, the squared
- *     labels
+ *     labels; on texts also of the answers and the squared answers
  * @param ranks of a classifier: its examples by their log-odds, as docs/reference/protocol.md has
  *     them; empty from an older site
  */
@@ -32,6 +34,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
   private static final int MAX_RANKED_CLASSES = 100;
 
   private static final double MAX_SUM = 1e100;
+  private static final int SUMS_OF_TEXTS = 5;
 
   /** Copies the lists. */
   public AnswerSums {
@@ -56,7 +59,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
    * @throws IllegalArgumentException if a sum is no number
    */
   public static AnswerSums of(List<Long> counts, List<Double> sums) {
-    Checks.range("the number of answer_sums", sums.size(), 0, 3);
+    Checks.range("the number of answer_sums", sums.size(), 0, SUMS_OF_TEXTS);
     sums.forEach(sum -> Checks.range("a sum of answers", sum, -MAX_SUM, MAX_SUM));
     return new AnswerSums(counts, sums.stream().map(BigDecimal::new).toList());
   }
@@ -132,10 +135,15 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
           && counts.get(0) >= 0
           && counts.get(0) <= examples;
     }
+    if (job.objective().scoredByF1()) {
+      return sums.isEmpty()
+          && ranks.isEmpty()
+          && new Matches(job.objective(), job.data().classes(), counts).arePossible(examples);
+    }
     if (job.objective() == Objective.REGRESSION) {
       return counts.isEmpty()
           && ranks.isEmpty()
-          && sums.size() == 3
+          && sums.size() == (job.data().features() == null ? SUMS_OF_TEXTS : 3)
           && sums.get(0).signum() >= 0
           && sums.get(2).signum() >= 0;
     }
@@ -181,6 +189,21 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
   }
 
   /** What follows for so many examples of a job; null of {@link #NONE}. */
+  public Scores scores(JobSpec job, long examples) {
+    if (job.objective().scoredByF1() && !equals(NONE)) {
+      return scoresByF1(job.objective(), job.data().classes(), examples);
+    }
+    return sums.size() == SUMS_OF_TEXTS
+        ? ofNumbers(job.model().head().spread(), examples)
+        : scores(job.data(), examples);
+  }
+
+  /** The same for a model of entities or of several labels, with these classes. */
+  public Scores scoresByF1(Objective objective, List<String> classes, long examples) {
+    return new Matches(objective, classes, counts).scores(examples);
+  }
+
+  /** The same for a table, a classifier or a language model, whose data rules say enough. */
   public Scores scores(DataRules data, long examples) {
     if (equals(NONE)) {
       return null;
@@ -211,7 +234,31 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
         null,
         spread * Math.sqrt(error),
         varies ? 1 - error / variance : null,
-        spread * Math.sqrt(variance));
+        spread * Math.sqrt(variance),
+        varies && sums.size() == SUMS_OF_TEXTS
+            ? correlation(error, mean, variance, examples)
+            : null,
+        null,
+        null,
+        null,
+        null,
+        null);
+  }
+
+  /**
+   * The variance of the errors is that of the labels and of the answers, less twice their
+   * covariance.
+   */
+  private Double correlation(double error, double labelMean, double labelVariance, long examples) {
+    double mean = sums.get(3).doubleValue() / examples;
+    double square = sums.get(4).doubleValue() / examples;
+    double variance = square - mean * mean;
+    if (variance <= 1e-12 * Math.max(square, 1e-12)) {
+      return null;
+    }
+    double covariance =
+        (labelVariance + variance - error + (mean - labelMean) * (mean - labelMean)) / 2;
+    return Math.max(-1, Math.min(1, covariance / Math.sqrt(labelVariance * variance)));
   }
 
   private Scores ofClasses(List<String> names, long examples) {

@@ -48,6 +48,11 @@ public enum Objective {
     };
   }
 
+  /** Whether a text has any number of answers, so that precision and recall judge a model. */
+  public boolean scoredByF1() {
+    return this == TOKEN_CLASSIFICATION || this == MULTI_LABEL;
+  }
+
   /** Whether parts of a text are hidden at random. */
   public boolean hidesTokens() {
     return this == MASKED_LANGUAGE_MODEL || this == INFILLING;
@@ -61,6 +66,15 @@ public enum Objective {
    */
   static Objective of(Objective stated, ModelConfig model) {
     Objective objective = of(model);
+    if (stated != null
+        && stated != objective
+        && model.base() == null
+        && (stated.scoredByF1() || (stated == REGRESSION && model instanceof TextModelConfig))) {
+      throw new IllegalArgumentException(
+          "objective is "
+              + stated
+              + ", which on texts needs a pretrained model: name one by model.from");
+    }
     if (stated != null && stated != objective) {
       throw new IllegalArgumentException(
           ("objective is %s but %s learns %s: leave objective out, or change model.stack and"

@@ -2,6 +2,7 @@ package io.tributary.common.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -19,6 +20,11 @@ import java.util.stream.Collectors;
  * @param onlyAnswer the class that the model gave to every example, if it did
  * @param rmse in the label's unit
  * @param meanRmse of always answering the mean
+ * @param pearson the correlation of answers and labels, of a regression on texts
+ * @param f1 micro-averaged over entities, or over the labels of a multi-label job. Accuracy is then
+ *     that of words, or the share of texts with all labels right
+ * @param entities how many the examples hold, which are words then
+ * @param byClass of each entity type or label
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Scores(
@@ -32,7 +38,79 @@ public record Scores(
     String onlyAnswer,
     Double rmse,
     Double r2,
-    Double meanRmse) {
+    Double meanRmse,
+    Double pearson,
+    Double f1,
+    Double precision,
+    Double recall,
+    Long entities,
+    List<OfClass> byClass) {
+  private static final int SHOWN_CLASSES = 10;
+
+  /** The scores of one entity type or label, which occurs {@code support} times. */
+  public record OfClass(String name, long support, double f1, double precision, double recall) {}
+
+  /** The scores of one class, or of one number, for each example. */
+  public Scores(
+      long examples,
+      Double accuracy,
+      Double balancedAccuracy,
+      Double macroF1,
+      Double auc,
+      String majority,
+      Double majorityAccuracy,
+      String onlyAnswer,
+      Double rmse,
+      Double r2,
+      Double meanRmse) {
+    this(
+        examples,
+        accuracy,
+        balancedAccuracy,
+        macroF1,
+        auc,
+        majority,
+        majorityAccuracy,
+        onlyAnswer,
+        rmse,
+        r2,
+        meanRmse,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
+  }
+
+  /** The one score to watch: F1, RMSE or accuracy. */
+  public Double headline() {
+    return f1 != null ? f1 : rmse != null ? rmse : accuracy;
+  }
+
+  /** The name of a job's {@link #headline}. */
+  public static String headlineName(Objective objective) {
+    return objective.scoredByF1() ? "F1" : objective == Objective.REGRESSION ? "RMSE" : "accuracy";
+  }
+
+  /** How to read the {@link #cells}. */
+  public String legend() {
+    if (f1 != null) {
+      return "higher is better; "
+          + (entities != null
+              ? "F1 counts whole entities, accuracy words"
+              : "F1 counts labels, accuracy the texts with all labels right");
+    }
+    return rmse == null
+        ? "higher is better; majority: the accuracy of always giving the most frequent answer"
+        : "lower RMSE and higher R^2 are better; of mean: the RMSE of always answering the mean";
+  }
+
+  /** The heads of its {@link #cells}. */
+  public String heads() {
+    return f1 != null ? heads(Objective.MULTI_LABEL) : heads(rmse == null);
+  }
+
   /** The heads of the {@link #cells} of classes, or of numbers. */
   public static String heads(boolean classes) {
     return classes
@@ -42,6 +120,9 @@ public record Scores(
 
   /** The heads for a job; empty if it is evaluated by its loss alone. */
   public static String heads(Objective objective) {
+    if (objective.scoredByF1()) {
+      return row("F1", "precision", "recall", "macro-F1", "accuracy");
+    }
     boolean classes = objective == Objective.CLASSIFICATION;
     return classes || objective == Objective.REGRESSION ? heads(classes) : "";
   }
@@ -50,6 +131,9 @@ public record Scores(
   public static String cells(Scores of) {
     if (of == null) {
       return "";
+    }
+    if (of.f1 != null) {
+      return row(of.f1, of.precision, of.recall, of.macroF1, of.accuracy);
     }
     return of.rmse == null
         ? row(of.accuracy, of.majorityAccuracy, of.balancedAccuracy, of.macroF1, of.auc)
@@ -70,14 +154,29 @@ public record Scores(
 
   /** All of it in one line for people. */
   public String sentence() {
+    if (f1 != null) {
+      return "F1 %s on %s; precision %s, recall %s, macro-F1 %s"
+              .formatted(
+                  shown(f1),
+                  entities != null ? entities + " entities" : examples + " texts",
+                  shown(precision),
+                  shown(recall),
+                  shown(macroF1))
+          + (byClass == null || byClass.isEmpty() || byClass.size() > SHOWN_CLASSES
+              ? ""
+              : byClass.stream()
+                  .map(each -> each.name() + " " + shown(each.f1()))
+                  .collect(Collectors.joining(", ", " (", ")")));
+    }
     if (rmse != null) {
       return "RMSE %s on %s examples, %s than answering their mean (%s); R^2 %s"
-          .formatted(
-              shown(rmse),
-              examples,
-              rmse < meanRmse ? "better" : "no better",
-              shown(meanRmse),
-              shown(r2));
+              .formatted(
+                  shown(rmse),
+                  examples,
+                  rmse < meanRmse ? "better" : "no better",
+                  shown(meanRmse),
+                  shown(r2))
+          + (pearson == null ? "" : ", Pearson correlation " + shown(pearson));
     }
     if (majority == null) {
       return "accuracy " + shown(accuracy) + " on " + examples + " tokens";

@@ -13,9 +13,19 @@ import io.tributary.common.config.Checks;
  * @param predictedTokens causal-lm: how many next tokens each position predicts, each further one
  *     by a block of its own (Gloeckle et al., "Better and faster large language models via
  *     multi-token prediction", 2024); default 1
+ * @param pairs true if it reads two texts at once; from a job's {@code data.pairs}
+ * @param mean regression: the label that a logit of 0 stands for; from a job's {@code data.label}
+ * @param deviation regression: how much of the label one unit of the logit stands for
  */
 public record HeadRules(
-    Kind kind, Boolean tied, Pooling pooling, Integer classes, Integer predictedTokens) {
+    Kind kind,
+    Boolean tied,
+    Pooling pooling,
+    Integer classes,
+    Integer predictedTokens,
+    Boolean pairs,
+    Double mean,
+    Double deviation) {
   /** The next token, by the token embedding. */
   public static final HeadRules CAUSAL_LM = new HeadRules(null, null, null, null, null);
 
@@ -96,6 +106,23 @@ public record HeadRules(
     } else {
       Checks.absent("model.head.predicted-tokens", predictedTokens, "head.kind causal-lm");
     }
+    pairs = Boolean.TRUE.equals(pairs) ? true : null;
+    if (pooling != Pooling.FAMILY || kind == Kind.TOKEN_CLASSIFICATION) {
+      Checks.absent(
+          "data.pairs", pairs, "classification, multi-label and regression with model.from");
+    }
+    if (kind != Kind.REGRESSION) {
+      Checks.absent(
+          "the scaling of data.label", mean != null ? mean : deviation, "objective: regression");
+    } else if (mean != null || deviation != null) {
+      Feature unusedChecked = new Label("label", null, null, mean, deviation).column();
+    }
+  }
+
+  /** A head on single texts, without a scaling. */
+  public HeadRules(
+      Kind kind, Boolean tied, Pooling pooling, Integer classes, Integer predictedTokens) {
+    this(kind, tied, pooling, classes, predictedTokens, null, null, null);
   }
 
   /** A language model's. */
@@ -131,5 +158,25 @@ public record HeadRules(
   /** Whether a target is one real number for each logit, and not the index of a logit. */
   public boolean realTargets() {
     return kind == Kind.MULTI_LABEL || kind == Kind.REGRESSION;
+  }
+
+  /** Whether its data is more than single texts with at most one class each. */
+  public boolean needsAnnotations() {
+    return pairs != null || realTargets() || kind == Kind.TOKEN_CLASSIFICATION;
+  }
+
+  /** {@link #mean}, or 0. */
+  public double centre() {
+    return mean == null ? 0 : mean;
+  }
+
+  /** {@link #deviation}, or 1. */
+  public double spread() {
+    return deviation == null ? 1 : deviation;
+  }
+
+  /** The layer alone, as a checkpoint describes it: without what a job adds. */
+  public HeadRules layer() {
+    return new HeadRules(kind, tied, pooling, classes, predictedTokens);
   }
 }

@@ -3,6 +3,7 @@ package io.tributary.training.engine;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.tags.TagSet;
 import java.util.Arrays;
 
 /**
@@ -29,6 +30,8 @@ public final class TokenBatch {
   private final boolean[] sourcePresent;
   private final int[] targets;
   private final byte[] types;
+  private final boolean[] continued;
+  private TagSet tags;
   private final float[][] values; // by sequence
 
   /**
@@ -55,6 +58,7 @@ public final class TokenBatch {
     this.targets = new int[targetSlots];
     this.types = new byte[sequences * length];
     this.values = new float[sequences][];
+    this.continued = new boolean[sequences];
     clear();
   }
 
@@ -85,6 +89,7 @@ public final class TokenBatch {
     Arrays.fill(targets, NO_TARGET);
     Arrays.fill(types, (byte) 0);
     Arrays.fill(values, null);
+    Arrays.fill(continued, false);
   }
 
   /**
@@ -155,6 +160,26 @@ public final class TokenBatch {
   /** Token type of a row; 0 unless it was set. */
   public int type(int row) {
     return types[row];
+  }
+
+  /**
+   * Says what a tagger's targets mean, so that entities can be counted.
+   *
+   * @param continues whether the sequence is a later window of the text of the example before it
+   */
+  public void setTagged(int sequence, TagSet meaning, boolean continues) {
+    tags = meaning;
+    continued[sequence] = continues;
+  }
+
+  /** The tags that a tagger's targets stand for. */
+  public TagSet tags() {
+    return tags;
+  }
+
+  /** Whether an entity may reach into a sequence from the example before it. */
+  public boolean continues(int sequence) {
+    return continued[sequence];
   }
 
   /** B. */

@@ -7,7 +7,7 @@ import io.tributary.training.engine.TokenBatch;
 import java.util.Arrays;
 
 /** The loss of each kind of head, as transformers has it, with its gradient by the logits. */
-final class Losses {
+public final class Losses {
   private Losses() {}
 
   /**
@@ -17,26 +17,6 @@ final class Losses {
    */
   static double sumAndGradient(
       HeadRules head, Matrix logits, TokenBatch batch, int[] slots, float share) {
-    if (!head.realTargets()) {
-      return crossEntropy(logits, Arrays.stream(slots).map(batch::target).toArray(), share);
-    }
-    LogitLoss loss = LogitLoss.of(head);
-    float[] values = new float[logits.columns];
-    double sum = 0;
-    for (int row = 0; row < logits.rows; row++) {
-      logits.get(row, values);
-      for (int i = 0; i < values.length; i++) {
-        float target = batch.value(slots[row], i);
-        sum += loss.value(values[i], target);
-        values[i] = (float) (share * loss.slope(values[i], target) / values.length);
-      }
-      logits.put(row, values);
-    }
-    return sum / values.length;
-  }
-
-  /** Returns the sum of the losses, and turns the logits into share · (softmax − one-hot). */
-  private static double crossEntropy(Matrix logits, int[] targets, float share) {
     double[] losses = new double[logits.rows];
     ComputeThreads.splitRows(
         logits.rows,
@@ -45,12 +25,33 @@ final class Losses {
           float[] values = new float[logits.columns];
           for (int row = from; row < to; row++) {
             logits.get(row, values);
-            float right = values[targets[row]];
-            losses[row] = Vectors.softmax(values, share, values.length) - right;
-            values[targets[row]] -= share;
+            losses[row] = ofSlot(head, values, batch, slots[row], share);
             logits.put(row, values);
           }
         });
     return Arrays.stream(losses).reduce(0, Double::sum);
+  }
+
+  /** The same for the logits of one slot. */
+  public static double ofSlot(
+      HeadRules head, float[] logits, TokenBatch batch, int slot, float share) {
+    if (!head.realTargets()) {
+      return crossEntropy(logits, batch.target(slot), share);
+    }
+    LogitLoss loss = LogitLoss.of(head);
+    double sum = 0;
+    for (int i = 0; i < logits.length; i++) {
+      sum += loss.value(logits[i], batch.value(slot, i));
+      logits[i] = (float) (share * loss.slope(logits[i], batch.value(slot, i)) / logits.length);
+    }
+    return sum / logits.length;
+  }
+
+  /** Leaves share · (softmax − one-hot). */
+  private static double crossEntropy(float[] logits, int target, float share) {
+    float right = logits[target];
+    double loss = Vectors.softmax(logits, share, logits.length) - right;
+    logits[target] -= share;
+    return loss;
   }
 }

@@ -2,15 +2,18 @@ package io.tributary.training.tokens;
 
 import ai.djl.huggingface.tokenizers.Encoding;
 import ai.djl.huggingface.tokenizers.HuggingFaceTokenizer;
+import ai.djl.huggingface.tokenizers.jni.CharSpan;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.natives.TokenizerLibrary;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * A Hugging Face {@code tokenizer.json}, run by the original native library through DJL. The file
@@ -99,6 +102,10 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
 
   @Override
   public int[] encode(String text) {
+    return checked(encoding(text));
+  }
+
+  private Encoding encoding(String text) {
     if (text.length() > MAX_TEXT) {
       throw new IllegalArgumentException(
           "a text has "
@@ -107,7 +114,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
               + MAX_TEXT
               + " are tokenized at once: cut it into lines");
     }
-    return checked(tokenizer.encode(text, false, false));
+    return tokenizer.encode(text, false, false);
   }
 
   /** Ids index a model's rows, so one beyond the vocabulary must not leave this class. */
@@ -168,5 +175,41 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   @Override
   public void close() {
     tokenizer.close();
+  }
+
+  @Override
+  public List<LocatedToken> locate(String text) {
+    Encoding encoding = encoding(text);
+    int[] ids = checked(encoding);
+    CharSpan[] spans = encoding.getCharTokenSpans();
+    // The library counts code points.
+    int[] indices =
+        IntStream.rangeClosed(0, text.length())
+            .filter(
+                at ->
+                    at == 0
+                        || at == text.length()
+                        || !Character.isSurrogatePair(text.charAt(at - 1), text.charAt(at)))
+            .toArray();
+    return IntStream.range(0, ids.length)
+        .mapToObj(
+            i -> new LocatedToken(ids[i], indices[spans[i].getStart()], indices[spans[i].getEnd()]))
+        .toList();
+  }
+
+  @Override
+  public List<PairPart> pairTemplate() {
+    Encoding pair = tokenizer.encode("a", "a", true, false);
+    int[] ids = checked(pair);
+    int textLength = encode("a").length;
+    List<PairPart> parts = new ArrayList<>();
+    int text = PairPart.FIRST;
+    for (int at = 0; at < ids.length; ) {
+      boolean special = pair.getSpecialTokenMask()[at] == 1;
+      parts.add(new PairPart(special ? ids[at] : text, (int) pair.getTypeIds()[at]));
+      text = special ? text : PairPart.SECOND;
+      at += special ? 1 : textLength;
+    }
+    return parts;
   }
 }

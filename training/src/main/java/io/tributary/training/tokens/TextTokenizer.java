@@ -4,6 +4,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TextModelConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -49,6 +50,27 @@ public interface TextTokenizer extends AutoCloseable {
 
   /** What this tokenizer puts after every text that stands alone, such as {@code [SEP]}. */
   int[] suffix();
+
+  /**
+   * The tokens of a text with their places. By default each character is encoded alone, which is
+   * exact for bytes.
+   */
+  default List<LocatedToken> locate(String text) {
+    List<LocatedToken> tokens = new ArrayList<>();
+    for (int start = 0; start < text.length(); ) {
+      int end = text.offsetByCodePoints(start, 1);
+      for (int id : encode(text.substring(start, end))) {
+        tokens.add(new LocatedToken(id, start, end));
+      }
+      start = end;
+    }
+    return tokens;
+  }
+
+  /** How two texts become one sequence; by default with nothing around them. */
+  default List<PairPart> pairTemplate() {
+    return List.of(new PairPart(PairPart.FIRST, 0), new PairPart(PairPart.SECOND, 1));
+  }
 
   /** {@code bytes}, or {@code sha256:} and the 64 hexadecimal digits of the file. */
   String digest();

@@ -1,0 +1,62 @@
+package io.tributary.training;
+
+import io.tributary.common.job.AnswerSums;
+import io.tributary.common.tags.MatchCounter;
+import io.tributary.common.tags.TagSet;
+import io.tributary.training.engine.TokenBatch;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Counts a tagger's entities over batches. It joins the windows of a text first, so that no edge
+ * cuts an entity.
+ */
+final class EntityTally {
+  private final List<Integer> expected =
+      new ArrayList<>(); // of the text that may go on, as the next
+  private final List<Integer> predicted = new ArrayList<>();
+  private TagSet tags;
+  private MatchCounter finished;
+
+  /** Adds the next batch, with the tag that was predicted for each slot. */
+  void add(TokenBatch batch, int[] answers) {
+    for (int sequence = 0; sequence < batch.sequences(); sequence++) {
+      int first = sequence * batch.length();
+      if (!batch.present(first)) {
+        continue;
+      }
+      if (tags == null) {
+        tags = batch.tags();
+        finished = new MatchCounter(tags.types().size());
+      }
+      if (!batch.continues(sequence)) {
+        countText(finished);
+        expected.clear();
+        predicted.clear();
+      }
+      for (int slot = first; slot < first + batch.length(); slot++) {
+        if (batch.target(slot) != TokenBatch.NO_TARGET) {
+          expected.add(batch.target(slot));
+          predicted.add(answers[slot]);
+        }
+      }
+    }
+  }
+
+  private void countText(MatchCounter into) {
+    into.addTags(
+        tags,
+        expected.stream().mapToInt(tag -> tag).toArray(),
+        predicted.stream().mapToInt(tag -> tag).toArray());
+  }
+
+  /** All that was added; more may follow. */
+  AnswerSums sums() {
+    if (tags == null) {
+      return AnswerSums.NONE;
+    }
+    MatchCounter all = finished.copy();
+    countText(all);
+    return new AnswerSums(all.counts(), List.of());
+  }
+}
