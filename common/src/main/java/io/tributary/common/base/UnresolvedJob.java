@@ -9,6 +9,7 @@ import io.tributary.common.config.YamlTree;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,7 @@ public final class UnresolvedJob {
   private UnresolvedJob(ObjectNode keys, String source) {
     this.keys = keys;
     this.source = source;
+    checked(() -> TaskKeys.expandEntities(keys));
     JsonNode data = keys.path("data");
     JsonNode names =
         (data.path("label").hasNonNull("classes") ? data.get("label") : data).path("classes");
@@ -100,6 +102,19 @@ public final class UnresolvedJob {
     return classes;
   }
 
+  /** The head that the job asks for; null if it leaves that to its classes and the model. */
+  public HeadRules.Kind head() {
+    return TaskKeys.head(keys, classes, source);
+  }
+
+  private void checked(Runnable reading) {
+    try {
+      reading.run();
+    } catch (IllegalArgumentException e) {
+      throw UserErrorException.usage(source + ": " + e.getMessage(), e);
+    }
+  }
+
   /** An error in this job. */
   public UserErrorException refused(String why) {
     return UserErrorException.usage(source + ": " + why);
@@ -117,7 +132,9 @@ public final class UnresolvedJob {
     ObjectNode model = group(job, "model");
     model.remove(List.of("from", "revision"));
     fill(
-        model, "context-length", Math.min(pretrained.contextLength(), answers == null ? 256 : 512));
+        model,
+        "context-length",
+        Math.min(pretrained.contextLength(), pretrained.head().languageModel() ? 256 : 512));
     if (model.get("context-length").asLong() > pretrained.contextLength()) {
       throw refused(
           "model.context-length is %s but %s has %s positions: lower it"
@@ -132,10 +149,11 @@ public final class UnresolvedJob {
     ConfigReader.readJson(ConfigReader.toCanonicalJson(pretrained), ObjectNode.class, source)
         .properties()
         .forEach(part -> model.putIfAbsent(part.getKey(), part.getValue()));
+    checked(() -> TaskKeys.moveIntoHead(job, pretrained, source));
     if (classes == null && answers != null) {
       fill(group(job, "data"), "classes", answers);
     }
-    fillLocal(group(job, "local"), tuning.get("kind").asText(), answers != null);
+    fillLocal(group(job, "local"), tuning.get("kind").asText(), !pretrained.head().languageModel());
     fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
     return ConfigReader.readJson(
         job.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);

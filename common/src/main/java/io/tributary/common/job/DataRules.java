@@ -154,7 +154,7 @@ public record DataRules(
     if (!(model instanceof TextModelConfig text)) {
       return this; // what the classes of an external network are is between job and trainers
     }
-    if (objective != Objective.CLASSIFICATION) {
+    if (objective != Objective.CLASSIFICATION && !objective.scoredByF1()) {
       if (classes != null) {
         throw notUsed("classes", classes, objective, "classification");
       }

@@ -393,6 +393,11 @@ public record JobSpec(
         && evaluate.targetAccuracy() != null;
   }
 
+  /** Whether it learns from entities, pairs of texts, or texts with several labels or a number. */
+  public boolean readsAnnotations() {
+    return model.head() != null && model.head().needsAnnotations();
+  }
+
   /** Whether sites clip, add noise and keep account. */
   public boolean protectsRecords() {
     return privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;

@@ -374,7 +374,9 @@ public record ModelSpec(
         ? Kinds.with(
             this,
             "head",
-            HeadRules.classification(classes.size(), head == null ? null : head.pooling()))
+            head == null
+                ? HeadRules.classification(classes.size(), null)
+                : Kinds.with(head, "classes", classes.size()))
         : this;
   }
 

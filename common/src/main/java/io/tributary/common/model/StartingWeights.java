@@ -119,6 +119,8 @@ public final class StartingWeights implements WeightStream, Closeable {
         source.base() == null ? null : source.base().digest());
     if (model.base() != null) {
       requireEqual("base.classifier", model.base().classifier(), source.base().classifier());
+      requireEqual("head.mean", model.head().mean(), source.head().mean());
+      requireEqual("head.deviation", model.head().deviation(), source.head().deviation());
     }
     requireEqual("tokenizer", model.tokenizer(), source.tokenizer());
     requireEqual("stack", model.stack(), source.stack());

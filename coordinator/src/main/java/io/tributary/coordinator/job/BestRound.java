@@ -42,7 +42,8 @@ public final class BestRound {
           record.round() > 0
               || job.model().initialWeights() != null
               || (job.model().base() != null
-                  && (job.data().classes() == null || job.model().base().classifier()));
+                  && (job.model().textConfig().head().languageModel()
+                      || job.model().base().classifier()));
       if (trained
           && record.heldOut().loss() != null
           && (best == null || loss(record, best) < loss(best, record))) {

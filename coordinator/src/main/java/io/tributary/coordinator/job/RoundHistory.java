@@ -252,7 +252,7 @@ final class RoundHistory {
         reports.add(reported.loss());
         loss = reported.loss().loss();
         exampleCount = reported.loss().exampleCount();
-        scores = reported.loss().answers().scores(context.spec().data(), exampleCount);
+        scores = reported.loss().answers().scores(context.spec(), exampleCount);
         if (scores != null) {
           answers = answers.plus(reported.loss().answers());
           answered += exampleCount;
@@ -281,7 +281,7 @@ final class RoundHistory {
         loss.exampleCount(),
         reason,
         sites,
-        stated ? answers.scores(context.spec().data(), answered) : null,
+        stated ? answers.scores(context.spec(), answered) : null,
         reports.stream()
             .map(HeldOutLoss::statistics)
             .filter(Objects::nonNull)
