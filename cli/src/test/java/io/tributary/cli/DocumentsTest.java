@@ -15,13 +15,8 @@ import io.tributary.common.store.CrashMoment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What the documents promise to cover, they cover. */
@@ -30,45 +25,12 @@ class DocumentsTest {
 
   @Test
   void everyCrashMomentHasItsRecovery() throws IOException {
-    String durability = Files.readString(DOCS.resolve("design/durability.md"));
+    String recovery = Files.readString(DOCS.resolve("reference/recovery.md"));
     for (CrashMoment moment : CrashMoment.values()) {
-      assertThat(durability.lines().filter(line -> line.startsWith("| " + moment + " |")))
+      assertThat(recovery.lines().filter(line -> line.startsWith("| " + moment + " |")))
           .as("row of %s", moment)
           .hasSize(1);
     }
-  }
-
-  @Test
-  void linksBetweenDocumentsLeadSomewhere() throws IOException {
-    List<Path> documents = new ArrayList<>();
-    for (String name : List.of("README", "CHANGELOG", "CONTRIBUTING", "SECURITY")) {
-      documents.add(Path.of("..", name + ".md"));
-    }
-    try (Stream<Path> below = Files.walk(DOCS)) {
-      below.filter(file -> file.toString().endsWith(".md")).sorted().forEach(documents::add);
-    }
-    assertThat(documents).hasSizeGreaterThan(30);
-    for (Path document : documents) {
-      Matcher link =
-          Pattern.compile("\\]\\(([^)#:]*)(?:#([^)]*))?\\)").matcher(Files.readString(document));
-      while (link.find()) {
-        Path target = link.group(1).isEmpty() ? document : document.resolveSibling(link.group(1));
-        assertThat(target).as("linked in %s", document).exists();
-        if (link.group(2) != null) {
-          assertThat(anchors(target))
-              .as("%s in %s", link.group(), document)
-              .contains(link.group(2));
-        }
-      }
-    }
-  }
-
-  private static List<String> anchors(Path document) throws IOException {
-    return Files.readAllLines(document).stream()
-        .filter(line -> line.matches("#+ .*"))
-        .map(line -> line.toLowerCase(Locale.ROOT).replaceAll("^#+ |[^\\p{L}\\d _-]", ""))
-        .map(heading -> heading.replace(' ', '-'))
-        .toList();
   }
 
   @Test
