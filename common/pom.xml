@@ -149,7 +149,7 @@
 
   <profiles>
     <profile>
-      <!-- Measures the inner loops of src/jmh: see decision 0044. It has a build directory of its
+      <!-- Measures the inner loops of src/jmh: docs/reference/measurements.md. It has a build directory of its
            own and compiles them in place of the tests, so no other build ever sees JMH. -->
       <id>jmh</id>
       <properties>

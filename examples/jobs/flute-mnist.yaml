@@ -1,5 +1,5 @@
 # The task of FLUTE's speed table: logistic regression on MNIST, 10 of 1,000 sites a round.
-# docs/design/scaling.md has the command.
+# docs/benchmarks.md has the command.
 name: flute-mnist
 rounds: 100
 data:

@@ -509,7 +509,7 @@ public final class PrivacyAccount {
       if (file != null) {
         LOG.warn(
             "run={} {} rounds have an update of this site that its spend file lacks: they are"
-                + " charged now. If this home is a restored backup, see docs/design/durability.md",
+                + " charged now. If this home is a restored backup, see docs/how-to/backups.md",
             task.runId(),
             lacking);
       }

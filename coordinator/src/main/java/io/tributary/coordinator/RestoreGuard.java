@@ -136,7 +136,7 @@ public final class RestoreGuard {
     return UserErrorException.refused(
         ("this home was restored from an older backup: %s holds %s of run %s, signed at %s, and the ledger lacks it."
                 + " The coordinator signs nothing more.\nPut the newest copy of the home back. If there is none, run"
-                + " `tributary coordinator accept-restore --config FILE`: see docs/design/durability.md")
+                + " `tributary coordinator accept-restore --config FILE`: see docs/how-to/backups.md")
             .formatted(holder, lost.what(), lost.run(), lost.signedAt()));
   }
 

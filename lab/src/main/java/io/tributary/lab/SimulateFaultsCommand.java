@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
     description = {
       "Play a small federation under faults, without sockets, threads and disks: the real"
           + " coordinator and the real sites under a fake clock, network and disk, and every"
-          + " promise of docs/design/durability.md checked after every event.",
+          + " promise of docs/design/rounds.md checked after every event.",
       "A seed gives the same crashes, power cuts, partitions and interleavings on every machine.",
       "Negative seeds play masked jobs."
     },

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
     name = "accept-restore",
     description = {
       "Go on with a home that was restored from an older backup.",
-      "It stops the jobs that were unfinished in the backup, and writes that into the audit. This cannot be undone. See docs/design/durability.md."
+      "It stops the jobs that were unfinished in the backup, and writes that into the audit. This cannot be undone. See docs/how-to/backups.md."
     },
     footer = {"", "Example:", "  tributary coordinator accept-restore --config coordinator.yaml"})
 final class CoordinatorRestoreCommand extends Verb {

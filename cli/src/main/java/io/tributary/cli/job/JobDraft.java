@@ -128,7 +128,7 @@ public final class JobDraft {
         """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
         # Widen the ranges and add the values that other sites may have. Take out every column that
-        # is not known yet when a prediction is needed. All keys: docs/how-to/tables.md
+        # is not known yet when a prediction is needed. All keys: docs/reference/tables.md
         name: %s
         rounds: 20
         keep: best  # the finished model is that of the round with the best held-out loss

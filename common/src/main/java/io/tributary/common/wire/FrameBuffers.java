@@ -16,7 +16,7 @@ import java.util.concurrent.BlockingQueue;
  *
  * <p>Netty's own allocator keeps buffers of this size only while others of the same block are in
  * use: it took most of them from the operating system anew and zeroed them, a tenth of the cost of
- * receiving (decision 0012). What is smaller or larger than these frames is its matter still.
+ * receiving. What is smaller or larger than these frames is its matter still.
  */
 final class FrameBuffers extends AbstractByteBufAllocator {
   /** What a TLS record may bring of the frame after the one that it ends. */

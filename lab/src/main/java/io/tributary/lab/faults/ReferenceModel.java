@@ -120,7 +120,7 @@ final class ReferenceModel implements FakeTrainer.Audience {
     return new Model(weights, first, second);
   }
 
-  /** Σ weight · delta / Σ weight, as the fixed point of design.md says. */
+  /** Σ weight · delta / Σ weight, as the fixed point of docs/design/aggregation.md says. */
   private double[] mean(
       int values, int round, SortedMap<SiteName, float[]> deltas, Map<SiteName, Double> factors) {
     if (job.masksUpdates()) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * What a site and the coordinator may each do while they cannot reach each other, and what happens
- * when they can again: the scenarios of docs/design/consistency.md. Each is played with several
+ * when they can again: the scenarios of docs/reference/recovery.md. Each is played with several
  * interleavings, and every promise is checked throughout.
  */
 class PartitionTest {

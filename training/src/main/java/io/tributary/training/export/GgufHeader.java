@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * What stands before the numbers of a GGUF file, version 3, little endian: magic, counts, keys with
- * their values, and a list of tensors. Format: {@code docs/gguf.md} of the ggml project.
+ * their values, and a list of tensors. Format: {@code gguf.md} of the ggml project.
  */
 final class GgufHeader {
   /** Every tensor begins at a multiple of so many bytes. */
