@@ -1,0 +1,143 @@
+package io.tributary.common.model;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.common.config.Checks;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * How a conversation is written for a model: what its chat template does, as plain strings. A
+ * template is a program, and sites run none.
+ *
+ * @param begin before everything
+ * @param system null if the model takes no system message
+ * @param user around a prompt
+ * @param assistant around an answer; the first special token of its {@code after} ends the turn
+ * @param end after a finished conversation
+ * @param defaultSystem the system message of a conversation that has none; or null
+ * @param systemInUser whether the system message opens the first user turn, in place of {@code
+ *     user.before}
+ * @param reasoning whether the last answer begins with a think block and earlier ones lose theirs,
+ *     as in Qwen3
+ * @param order of the roles
+ */
+public record ChatFormat(
+    String begin,
+    Turn system,
+    Turn user,
+    Turn assistant,
+    String end,
+    String defaultSystem,
+    Boolean systemInUser,
+    Boolean reasoning,
+    Order order) {
+  private static final int MAX_CHARS = 4096;
+  private static final int MAX_RESERVED = 32;
+
+  /** Which sequences of roles a format can write, the most liberal first. */
+  public enum Order {
+    /** Every sequence. */
+    @JsonProperty("any")
+    ANY,
+    /** A system message stands only at the start. */
+    @JsonProperty("system-first")
+    SYSTEM_FIRST,
+    /** After that, user and assistant take turns. */
+    @JsonProperty("alternating")
+    ALTERNATING;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
+  /**
+   * How the messages of one role are written.
+   *
+   * @param before the message
+   * @param after the message
+   * @param trim whether white space is removed from its ends
+   * @param reserved texts that a message must not hold, since the template treats them specially;
+   *     the empty one stands for a blank message
+   */
+  public record Turn(String before, String after, Boolean trim, List<String> reserved) {
+    /** Fills defaults and checks the lengths. */
+    public Turn {
+      before = checked("before", before);
+      after = checked("after", after);
+      trim = Boolean.TRUE.equals(trim);
+      reserved =
+          reserved == null
+              ? List.of()
+              : reserved.stream().map(text -> checked("reserved", text)).toList();
+      Checks.range(
+          "the number of reserved texts in model.chat-format", reserved.size(), 0, MAX_RESERVED);
+    }
+
+    /** A turn that takes every message as it is. */
+    public static Turn of(String before, String after) {
+      return new Turn(before, after, null, null);
+    }
+  }
+
+  /** Fills defaults and checks every value. */
+  public ChatFormat {
+    begin = checked("begin", begin);
+    end = checked("end", end);
+    Checks.required("model.chat-format.user", user);
+    Checks.required("model.chat-format.assistant", assistant);
+    defaultSystem = defaultSystem == null ? null : checked("default-system", defaultSystem);
+    systemInUser = Boolean.TRUE.equals(systemInUser);
+    reasoning = Boolean.TRUE.equals(reasoning);
+    if (defaultSystem != null || systemInUser) {
+      Checks.required("model.chat-format.system", system);
+    }
+    order = systemInUser ? Order.ALTERNATING : order == null ? Order.ANY : order;
+  }
+
+  /**
+   * The format of a model that has no template, with its tokens for the begin and the end of a
+   * text.
+   */
+  public static ChatFormat plain(String begin, String end) {
+    return new ChatFormat(
+        begin,
+        Turn.of("", "\n\n"),
+        Turn.of("User: ", "\n\n"),
+        Turn.of("Assistant: ", end),
+        null,
+        null,
+        null,
+        null,
+        null);
+  }
+
+  /** ChatML, without a default system message. */
+  public static ChatFormat chatMl(String begin) {
+    Function<String, Turn> turn = role -> Turn.of("<|im_start|>" + role + "\n", "<|im_end|>\n");
+    return new ChatFormat(
+        begin,
+        turn.apply("system"),
+        turn.apply("user"),
+        turn.apply("assistant"),
+        null,
+        null,
+        null,
+        null,
+        null);
+  }
+
+  private static String checked(String key, String text) {
+    if (text == null) {
+      return "";
+    }
+    Checks.range("the length of " + key + " in model.chat-format", text.length(), 0, MAX_CHARS);
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      throw new IllegalArgumentException(
+          key + " in model.chat-format holds half a character (a lone surrogate): remove it");
+    }
+    return text;
+  }
+}

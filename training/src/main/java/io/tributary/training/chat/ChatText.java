@@ -1,0 +1,171 @@
+package io.tributary.training.chat;
+
+import io.tributary.common.config.OneLine;
+import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Order;
+import io.tributary.common.model.ChatFormat.Turn;
+import io.tributary.training.chat.Message.Role;
+import io.tributary.training.jinja.PythonStrings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** A conversation written in a chat format, in pieces that know where they come from. */
+public final class ChatText {
+  static final String THINK = "<think>";
+  static final String THINK_END = "</think>";
+  static final String NO_REASONING = THINK + "\n\n" + THINK_END + "\n\n";
+
+  /** What a piece is. Special tokens count only in those that the format wrote. */
+  enum Kind {
+    MARKUP,
+    PROMPT,
+    ANSWER,
+    END_OF_ANSWER
+  }
+
+  record Piece(Kind kind, String text) {}
+
+  private final ChatFormat format;
+  private final List<Piece> pieces = new ArrayList<>();
+
+  private ChatText(ChatFormat format, List<Message> messages) {
+    objection(format, messages)
+        .ifPresent(
+            why -> {
+              throw new IllegalArgumentException(why);
+            });
+    this.format = format;
+    add(Kind.MARKUP, format.begin());
+    boolean afterSystem = messages.get(0).role() != Role.SYSTEM && format.defaultSystem() != null;
+    if (afterSystem) {
+      add(Kind.MARKUP, format.system().before() + format.defaultSystem() + format.system().after());
+    }
+    int lastPrompt = messages.stream().map(Message::role).toList().lastIndexOf(Role.USER);
+    for (int i = 0; i < messages.size(); i++) {
+      Message message = messages.get(i);
+      Turn turn = turn(format, message.role());
+      add(Kind.MARKUP, afterSystem && format.systemInUser() ? "" : turn.before());
+      addContent(message, i > lastPrompt, i == messages.size() - 1);
+      add(message.learned() ? Kind.END_OF_ANSWER : Kind.MARKUP, turn.after());
+      afterSystem = message.role() == Role.SYSTEM;
+    }
+  }
+
+  /**
+   * A finished conversation.
+   *
+   * @throws IllegalArgumentException if the format cannot write it; the reason quotes no message
+   */
+  public static ChatText of(ChatFormat format, List<Message> messages) {
+    ChatText text = new ChatText(format, messages);
+    text.add(Kind.MARKUP, format.end());
+    return text;
+  }
+
+  /**
+   * The same of one that the model is to answer.
+   *
+   * @param thinks whether a reasoning model may write its think block itself
+   */
+  public static ChatText prompt(ChatFormat format, List<Message> messages, boolean thinks) {
+    ChatText text = new ChatText(format, messages);
+    String before =
+        format.assistant().before() + (format.reasoning() && !thinks ? NO_REASONING : "");
+    text.add(Kind.MARKUP, withoutLastSpace(before));
+    return text;
+  }
+
+  /** A space before an answer is part of its first token, so the model must write it. */
+  static String withoutLastSpace(String before) {
+    return before.endsWith(" ") ? before.substring(0, before.length() - 1) : before;
+  }
+
+  private void addContent(Message message, boolean afterLastPrompt, boolean last) {
+    Kind kind = message.learned() ? Kind.ANSWER : Kind.PROMPT;
+    String content = turn(format, message.role()).trim() ? trimmed(message) : message.content();
+    if (!format.reasoning() || message.role() != Role.ASSISTANT) {
+      add(kind, content);
+      return;
+    }
+    String thought = "";
+    if (content.contains(THINK_END)) {
+      thought =
+          PythonStrings.strip(
+              afterLast(content.substring(0, content.indexOf(THINK_END)), THINK), "\n");
+      content = PythonStrings.lstrip(afterLast(content, THINK_END), "\n");
+    }
+    if (afterLastPrompt && !thought.isEmpty()) {
+      content = THINK + "\n" + thought + "\n" + THINK_END + "\n\n" + content;
+    } else if (last) {
+      add(Kind.MARKUP, NO_REASONING);
+      content = PythonStrings.lstrip(content, "\n");
+    }
+    add(kind, content);
+  }
+
+  private static String afterLast(String text, String mark) {
+    return text.contains(mark) ? text.substring(text.lastIndexOf(mark) + mark.length()) : text;
+  }
+
+  private static String trimmed(Message message) {
+    return PythonStrings.strip(message.content(), PythonStrings.SPACE);
+  }
+
+  private void add(Kind kind, String text) {
+    pieces.add(new Piece(kind, text));
+  }
+
+  static Turn turn(ChatFormat format, Role role) {
+    return switch (role) {
+      case SYSTEM -> format.system();
+      case USER -> format.user();
+      case ASSISTANT -> format.assistant();
+    };
+  }
+
+  /** Why a format cannot write a conversation as the model's template would. */
+  static Optional<String> objection(ChatFormat format, List<Message> messages) {
+    if (messages.stream().noneMatch(message -> message.role() == Role.USER)) {
+      return Optional.of("there is no message of the user");
+    }
+    int turns = 0;
+    for (int i = 0; i < messages.size(); i++) {
+      Message message = messages.get(i);
+      if (message.role() != Role.SYSTEM) {
+        if (format.order() == Order.ALTERNATING
+            && (message.role() == Role.USER) != (turns++ % 2 == 0)) {
+          return Optional.of(
+              "the model's chat format needs user and assistant in turns, the user first");
+        }
+      } else if (format.system() == null) {
+        return Optional.of(
+            "the model's chat format has no system message: put its text into the first prompt");
+      } else if (i > 0 && format.order() != Order.ANY) {
+        return Optional.of("the model's chat format takes a system message only at the start");
+      }
+      for (String reserved : turn(format, message.role()).reserved()) {
+        if (reserved.isEmpty()
+            ? trimmed(message).isEmpty()
+            : message.content().contains(reserved)) {
+          return Optional.of(
+              "the model's chat format takes no %s message %s"
+                  .formatted(
+                      message.role(),
+                      reserved.isEmpty() ? "that is blank" : "with " + OneLine.of(reserved)));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  List<Piece> pieces() {
+    return pieces;
+  }
+
+  /** What transformers' {@code apply_chat_template} gives. */
+  public String text() {
+    return pieces.stream().map(Piece::text).collect(Collectors.joining());
+  }
+}

@@ -1,0 +1,218 @@
+package io.tributary.training.chat;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Order;
+import io.tributary.common.model.ChatFormat.Turn;
+import io.tributary.training.chat.Message.Role;
+import io.tributary.training.jinja.TemplateException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Finds the format that writes what a chat template writes. The strings are read off short
+ * conversations, and checked on others. Where the two differ only on some kind of conversation,
+ * such as one with a system message, the format refuses that kind.
+ */
+final class FormatDerivation {
+  private static final List<String> SHAPES =
+      List.of(
+          "u",
+          "ua",
+          "uau",
+          "uaua",
+          "ua".repeat(12),
+          "su",
+          "sua",
+          "suau",
+          "suauaua",
+          "uua",
+          "uaa",
+          "uaau",
+          "aua",
+          "saua",
+          "ssua",
+          "usa",
+          "uasua",
+          "uas");
+  private static final List<UnaryOperator<String>> CONTENTS =
+      List.of(
+          content -> content,
+          content -> "\n \t" + content + " \"é\" <b>&\r\n\n  {1}.\t \n",
+          content -> " " + content + " Long.".repeat(200) + " ");
+
+  private final TemplateProbes template;
+  private ChatFormat format;
+
+  private FormatDerivation(TemplateProbes template, String eos) {
+    this.template = template;
+    List<String> gaps = template.gaps("uaua");
+    String end = gaps.get(2).startsWith(gaps.get(4)) ? "" : eos;
+    String afterUser = withoutSuffix(template.gaps("u").get(1), end);
+    String afterAnswer = withoutSuffix(gaps.get(4), end);
+    Turn user = turn(Role.USER, withoutPrefix(gaps.get(2), afterAnswer), afterUser);
+    Turn assistant = turn(Role.ASSISTANT, withoutPrefix(gaps.get(1), afterUser), afterAnswer);
+    boolean reasoning = gaps.get(3).equals(gaps.get(1) + ChatText.NO_REASONING);
+    format =
+        new ChatFormat(
+            withoutSuffix(gaps.get(0), user.before()),
+            null,
+            user,
+            assistant,
+            end,
+            null,
+            false,
+            reasoning,
+            Order.ALTERNATING);
+  }
+
+  /**
+   * The format of a template.
+   *
+   * @param tokens {@code bos_token} and the like
+   * @throws TemplateException if there is none
+   */
+  static ChatFormat of(String template, Map<String, String> tokens) {
+    try {
+      return new FormatDerivation(
+              new TemplateProbes(template, tokens), tokens.getOrDefault("eos_token", ""))
+          .widest(tokens.getOrDefault("bos_token", ""));
+    } catch (IllegalArgumentException e) {
+      throw new TemplateException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private ChatFormat widest(String bos) {
+    if (!agrees(format)) {
+      throw irregular();
+    }
+    withSystem(bos).filter(this::agrees).ifPresent(wider -> format = wider);
+    format =
+        Stream.of(Order.values())
+            .map(order -> Kinds.with(format, "order", order))
+            .filter(this::agrees)
+            .findFirst()
+            .orElse(format);
+    for (Role role : Role.values()) {
+      Turn turn = ChatText.turn(format, role);
+      if (turn != null) {
+        format = Kinds.with(format, role.toString(), Kinds.with(turn, "reserved", reserved(role)));
+      }
+    }
+    return format;
+  }
+
+  private Turn turn(Role role, String before, String after) {
+    String roles = role == Role.SYSTEM ? "sua" : "ua";
+    String padded =
+        template.text(
+            TemplateProbes.conversation(roles, only(role, content -> " " + content + " ")));
+    return new Turn(
+        before,
+        after,
+        padded.equals(template.text(TemplateProbes.conversation(roles, (any, content) -> content))),
+        null);
+  }
+
+  private Optional<ChatFormat> withSystem(String bos) {
+    try {
+      List<String> gaps = template.gaps("sua");
+      boolean inUser = !gaps.get(1).endsWith(format.user().before());
+      boolean hasDefault = !gaps.get(0).startsWith(format.begin());
+      String begin = !hasDefault ? format.begin() : format.begin().startsWith(bos) ? bos : "";
+      Turn system =
+          turn(
+              Role.SYSTEM,
+              withoutPrefix(gaps.get(0), begin),
+              inUser ? gaps.get(1) : withoutSuffix(gaps.get(1), format.user().before()));
+      String byDefault =
+          hasDefault
+              ? withoutSuffix(
+                  withoutPrefix(format.begin() + format.user().before(), gaps.get(0)), gaps.get(1))
+              : null;
+      return Optional.of(
+          new ChatFormat(
+              begin,
+              system,
+              format.user(),
+              format.assistant(),
+              format.end(),
+              byDefault,
+              inUser,
+              format.reasoning(),
+              format.order()));
+    } catch (TemplateException takesNone) {
+      return Optional.empty();
+    }
+  }
+
+  private List<String> reserved(Role role) {
+    Set<String> reserved = new TreeSet<>(template.sought(role));
+    if (role == Role.ASSISTANT
+        && format.reasoning()
+        && Stream.of(
+                "<think>\n\n So. \n</think>\n\n ",
+                "a</think>b</think>",
+                "<think></think>",
+                "<think>")
+            .allMatch(thought -> agrees(format, only(role, content -> thought + content)))) {
+      reserved.removeAll(Set.of(ChatText.THINK, ChatText.THINK_END));
+    }
+    if (!Stream.of("", " \n").allMatch(blank -> agrees(format, only(role, content -> blank)))) {
+      reserved.add("");
+    }
+    return List.copyOf(reserved);
+  }
+
+  private static BiFunction<Role, String, String> only(Role changed, UnaryOperator<String> change) {
+    return (role, content) -> role == changed ? change.apply(content) : content;
+  }
+
+  private boolean agrees(ChatFormat candidate) {
+    return CONTENTS.stream()
+        .allMatch(change -> agrees(candidate, (role, content) -> change.apply(content)));
+  }
+
+  private boolean agrees(ChatFormat candidate, BiFunction<Role, String, String> content) {
+    return SHAPES.stream()
+        .map(roles -> TemplateProbes.conversation(roles, content))
+        .filter(messages -> ChatText.objection(candidate, messages).isEmpty())
+        .allMatch(messages -> agreesOn(candidate, messages));
+  }
+
+  private boolean agreesOn(ChatFormat candidate, List<Message> messages) {
+    try {
+      return ChatText.of(candidate, messages).text().equals(template.text(messages))
+          && (messages.get(messages.size() - 1).role() != Role.USER
+              || ChatText.prompt(candidate, messages, false)
+                  .text()
+                  .equals(template.prompt(messages, candidate.reasoning())));
+    } catch (TemplateException refusedByTemplate) {
+      return false;
+    }
+  }
+
+  private static String withoutPrefix(String text, String prefix) {
+    if (!text.startsWith(prefix)) {
+      throw irregular();
+    }
+    return text.substring(prefix.length());
+  }
+
+  private static String withoutSuffix(String text, String suffix) {
+    if (!text.endsWith(suffix)) {
+      throw irregular();
+    }
+    return text.substring(0, text.length() - suffix.length());
+  }
+
+  private static TemplateException irregular() {
+    return new TemplateException("it does more than put fixed strings around each message");
+  }
+}
