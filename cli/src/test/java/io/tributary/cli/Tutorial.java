@@ -1,0 +1,83 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Runs the {@code sh} blocks of a page in docs/tutorials as a reader does: in order, in one shell.
+ */
+public final class Tutorial {
+  private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
+
+  /** Ends at the first failure, and takes what runs in the background with it. */
+  private static final String PREAMBLE =
+"""
+set -eo pipefail
+trap 'echo "failed: $BASH_COMMAND"' ERR
+trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
+""";
+
+  private final Map<String, String> environment = new HashMap<>();
+  private String script;
+
+  /** Reads a page, named without its ending. */
+  public Tutorial(String page) throws IOException {
+    script =
+        BLOCK
+            .matcher(Files.readString(Path.of("../docs/tutorials", page + ".md")))
+            .results()
+            .map(block -> block.group(1))
+            .collect(Collectors.joining());
+    assertThat(script).as("the commands of %s", page).isNotBlank();
+  }
+
+  /** Changes what a test cannot take as it stands, such as a port. The page must have it. */
+  public Tutorial replacing(String written, String instead) {
+    assertThat(script).contains(written);
+    script = script.replace(written, instead);
+    return this;
+  }
+
+  /** Sets a variable of the shell. */
+  public Tutorial with(String variable, String value) {
+    environment.put(variable, value);
+    return this;
+  }
+
+  /** Runs the commands with the distribution on the path, and returns all that they printed. */
+  public String run(Path directory) throws IOException, InterruptedException {
+    Path said = directory.resolve(".tutorial.log");
+    Path file = Files.writeString(directory.resolve(".tutorial.sh"), PREAMBLE + script);
+    ProcessBuilder builder =
+        new ProcessBuilder("bash", file.toString())
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(said.toFile());
+    builder.environment().putAll(environment);
+    builder
+        .environment()
+        .merge(
+            "PATH",
+            Path.of(System.getProperty("tributary.dist"), "bin").toAbsolutePath().toString(),
+            (others, ours) -> ours + ":" + others);
+    Process shell = builder.start();
+    try {
+      shell.getOutputStream().close();
+      int code = shell.waitFor();
+      String output = new String(Files.readAllBytes(said), StandardCharsets.UTF_8);
+      assertThat(code).as("%s", output).isZero();
+      return output;
+    } finally {
+      shell.descendants().forEach(ProcessHandle::destroyForcibly);
+      shell.destroyForcibly();
+    }
+  }
+}
