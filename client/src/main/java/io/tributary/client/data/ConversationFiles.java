@@ -1,0 +1,218 @@
+package io.tributary.client.data;
+
+import com.fasterxml.jackson.core.JsonToken;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.formats.BinaryTables;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Tells files of conversations from tables and texts, and reads their rows. */
+final class ConversationFiles {
+  private static final int HEAD_BYTES = 64 << 10;
+  private static final int SAMPLED_FILES = 3;
+  private static final int SAMPLED_ROWS = 20;
+  private static final Pattern JSON_ARRAY = Pattern.compile("[^\\[{]{0,20}\\[\\s*\\{");
+  private static final Pattern CHAT_KEY =
+      Pattern.compile("\"(messages|conversations|instruction|completion)\"\\s*:");
+
+  /** Ends a reading early. */
+  private static final class Verdict extends IOException {
+    final boolean conversations;
+
+    Verdict(boolean conversations) {
+      this.conversations = conversations;
+    }
+  }
+
+  private ConversationFiles() {}
+
+  /**
+   * The source with its format and {@code data.chat}, if it states that key or plainly holds
+   * conversations.
+   */
+  static Optional<DataSource> detect(DataSource stated) {
+    if (Stream.of(
+                stated.text(),
+                stated.label(),
+                stated.labels(),
+                stated.columns(),
+                stated.decimalComma())
+            .anyMatch(Objects::nonNull)
+        || (stated.format() != null && !TextColumns.hasRows(stated.format()))
+        || (stated.chat() == null
+            && (!Files.exists(stated.location()) || Pictures.areAt(stated.location())))) {
+      return Optional.empty();
+    }
+    List<Path> files = DataFiles.at(stated.location());
+    List<Path> withRows =
+        files.stream().filter(file -> TextColumns.hasRows(format(file, stated))).toList();
+    Map<String, Object> keys = Kinds.parameters(stated);
+    keys.putIfAbsent("chat", ChatColumns.USUAL);
+    keys.putIfAbsent(
+        "format",
+        withRows.stream().anyMatch(file -> format(file, stated) == DataFormat.CSV)
+            ? DataFormat.CSV
+            : DataFormat.JSON_LINES);
+    if (stated.chat() == null
+        && (2 * withRows.size() < files.size()
+            || withRows.stream().limit(SAMPLED_FILES).noneMatch(file -> holdsSome(file, stated)))) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Kinds.create(DataSource.class, keys));
+    } catch (IllegalArgumentException e) {
+      throw UserErrorException.usage(e.getMessage(), e);
+    }
+  }
+
+  /** By its ending; a stated format holds for other endings. */
+  private static DataFormat format(Path file, DataSource source) {
+    DataFormat found =
+        DataFormat.ending(file).equals("json") ? DataFormat.JSON_LINES : source.formatOf(file);
+    return found == DataFormat.TEXT && source.format() != null ? source.format() : found;
+  }
+
+  private static boolean holdsSome(Path file, DataSource stated) {
+    try {
+      String head = head(file);
+      if (JSON_ARRAY.matcher(head).lookingAt()) {
+        return CHAT_KEY.matcher(head).find();
+      }
+      // Opening a table as rows takes a pass over all of it.
+      if (!BinaryTables.endings().contains(DataFormat.ending(file))
+          && Stream.concat(ChatColumns.LISTS.stream(), ChatColumns.PROMPTS.stream())
+              .noneMatch(head::contains)) {
+        return false;
+      }
+      AtomicInteger seen = new AtomicInteger();
+      RowReader rows =
+          new RowReader(
+              stated, DataLimits.standard(), new DataProblems(0), (in, line, problem) -> {});
+      rows(
+          file,
+          stated,
+          ChatColumns.USUAL,
+          rows,
+          (in, line, row) -> {
+            boolean is =
+                ChatColumns.USUAL
+                    .among(row.keySet())
+                    .filter(columns -> isOne(row, columns))
+                    .isPresent();
+            if (is || seen.incrementAndGet() == SAMPLED_ROWS) {
+              throw new Verdict(is);
+            }
+          });
+      return false;
+    } catch (IOException e) {
+      return e instanceof Verdict verdict
+          && verdict.conversations; // what else is wrong, the reading says
+    }
+  }
+
+  /** Its ASCII in lower case, whatever the encoding. */
+  private static String head(Path file) throws IOException {
+    try (InputStream in = UnpackedBytes.of(file)) {
+      return new String(in.readNBytes(HEAD_BYTES), StandardCharsets.ISO_8859_1)
+          .replace("\0", "")
+          .toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * A table may have such names too, as a survey has questions and answers: the more other columns,
+   * the more must the row look like prose.
+   */
+  private static boolean isOne(Map<String, JsonRows.Value> row, ChatColumns columns) {
+    JsonRows.Value first = TextFiles.value(row, columns.names().get(0));
+    long others =
+        row.keySet().stream().filter(name -> !name.isEmpty()).count() - columns.names().size();
+    if (first == null) {
+      return false;
+    }
+    if (first.kind() == JsonToken.START_ARRAY) {
+      return first.tree().path(0).isObject();
+    }
+    if (columns.messages() != null) {
+      return JSON_ARRAY.matcher(first.cell()).lookingAt();
+    }
+    boolean telling =
+        columns.completion().equals("completion") || columns.prompt().contains("instruction");
+    if (others <= 1) {
+      return isProse(first) || (telling && !Numeral.of(first.cell().strip()).isNumber());
+    }
+    return telling && isProse(first) && isProse(TextFiles.value(row, columns.completion()));
+  }
+
+  private static boolean isProse(JsonRows.Value value) {
+    return value != null
+        && value.kind() == JsonToken.VALUE_STRING
+        && value.text().strip().codePoints().anyMatch(c -> c == ' ' || Character.isIdeographic(c));
+  }
+
+  /** Reads the rows of a file as objects, whatever its format. */
+  static void read(
+      Path file, DataSource source, RowReader rows, Rows.Sink<Map<String, JsonRows.Value>> sink)
+      throws IOException {
+    String head = head(file);
+    if (format(file, source) == DataFormat.JSON_LINES && !head.isBlank()) {
+      if (DataFormat.ending(file).startsWith("json") && JSON_ARRAY.matcher(head).lookingAt()) {
+        throw new BadTextException(
+            "is one JSON list, but conversations are read as JSON Lines: convert it, as by jq -c '.[]'");
+      }
+      if (!head.contains("{")) {
+        throw new BadTextException("is no JSON Lines, but lies among conversations: move it away");
+      }
+    }
+    rows(file, source, source.chat(), rows, sink);
+  }
+
+  private static void rows(
+      Path file,
+      DataSource source,
+      ChatColumns stated,
+      RowReader rows,
+      Rows.Sink<Map<String, JsonRows.Value>> sink)
+      throws IOException {
+    if (format(file, source) == DataFormat.JSON_LINES) {
+      rows.objects(file, sink);
+      return;
+    }
+    rows.cells(
+        file,
+        names -> {
+          for (String name :
+              stated
+                  .among(names)
+                  .orElseThrow(() -> new BadTextException(ConversationRow.hasNone(names)))
+                  .names()) {
+            int unusedFound = Rows.column(names, name, "data.chat");
+          }
+          return (in, line, cells) -> {
+            Map<String, JsonRows.Value> row = new LinkedHashMap<>();
+            for (int i = 0; i < cells.length; i++) {
+              row.put(names.get(i), new JsonRows.Value(JsonToken.VALUE_STRING, cells[i], null));
+            }
+            try {
+              sink.row(in, line, row);
+            } catch (BadTextException e) {
+              rows.refuse(in, line, e.getMessage());
+            }
+          };
+        });
+  }
+}

@@ -1,0 +1,198 @@
+package io.tributary.client.data;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.tributary.common.store.Json;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Message.Role;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the messages of one row. In a {@link TextDataset} they are one text, as JSON, whatever
+ * shape the row had.
+ */
+final class ConversationRow {
+  private static final Map<String, Role> ROLES =
+      Map.of(
+          "system",
+          Role.SYSTEM,
+          "developer",
+          Role.SYSTEM,
+          "user",
+          Role.USER,
+          "human",
+          Role.USER,
+          "assistant",
+          Role.ASSISTANT,
+          "gpt",
+          Role.ASSISTANT,
+          "model",
+          Role.ASSISTANT);
+
+  /** Keys that change what a conversation means, so that it must not be read without them. */
+  private static final List<String> UNSUPPORTED =
+      List.of("tools", "tool_calls", "function_call", "reasoning_content", "thinking", "history");
+
+  private final Map<String, JsonRows.Value> row;
+  private final List<Message> messages = new ArrayList<>();
+
+  private ConversationRow(Map<String, JsonRows.Value> row) {
+    this.row = row;
+  }
+
+  /** The text for the data set; empty if no message says anything. */
+  static String text(Map<String, JsonRows.Value> row, ChatColumns stated) throws BadTextException {
+    ConversationRow read = new ConversationRow(row);
+    read.addAll(
+        stated
+            .among(row.keySet())
+            .orElseThrow(() -> new BadTextException("the row " + hasNone(row.keySet()))));
+    return read.messages.stream().allMatch(message -> message.content().isBlank())
+        ? ""
+        : Json.MAPPER.valueToTree(read.messages).toString();
+  }
+
+  static String hasNone(Collection<String> names) {
+    return "has neither messages, nor prompt and completion, nor instruction and output, but only %s: name the columns by data.chat (--prompt-column and --completion-column)"
+        .formatted(Rows.shown(names));
+  }
+
+  private void addAll(ChatColumns columns) throws BadTextException {
+    for (String key : UNSUPPORTED) {
+      if (row.containsKey(key) && !columns.names().contains(key) && cell(key).isContainerNode()) {
+        requireEmpty(key, cell(key));
+      }
+    }
+    if (columns.messages() != null) {
+      addList(columns.messages(), true);
+    } else {
+      addPair(columns);
+    }
+    String system =
+        columns.system() == null ? "" : content(cell(columns.system()), columns.system());
+    if (!system.isBlank()
+        && messages.stream().noneMatch(message -> message.role() == Role.SYSTEM)) {
+      messages.add(0, Message.of(Role.SYSTEM, system));
+    }
+  }
+
+  private void addPair(ChatColumns columns) throws BadTextException {
+    if (columns.prompt().size() == 1 && cell(columns.prompt().get(0)).isArray()) {
+      addList(columns.prompt().get(0), false);
+    } else {
+      List<String> parts = new ArrayList<>();
+      for (String name : columns.prompt()) {
+        parts.add(content(cell(name), name));
+      }
+      parts.removeIf(String::isBlank);
+      if (!parts.isEmpty()) {
+        messages.add(Message.of(Role.USER, String.join("\n\n", parts)));
+      }
+    }
+    JsonNode answer = cell(columns.completion());
+    if (answer.isArray()) {
+      addList(columns.completion(), true);
+    } else {
+      messages.add(Message.of(Role.ASSISTANT, content(answer, columns.completion())));
+    }
+  }
+
+  private JsonNode cell(String name) throws BadTextException {
+    JsonRows.Value value = TextFiles.value(row, name);
+    if (value == null) {
+      throw new BadTextException("the object has no key " + name + ", which data.chat names");
+    }
+    boolean missing =
+        value.kind() == JsonToken.VALUE_NULL
+            || (value.kind().isNumeric() && "NaN".equals(value.text()));
+    return value.kind().isScalarValue()
+        ? TextNode.valueOf(missing ? "" : value.text())
+        : value.tree();
+  }
+
+  private void addList(String column, boolean learned) throws BadTextException {
+    JsonNode list = cell(column);
+    if (list.isTextual()) {
+      list = parsed(list.asText());
+    }
+    if (!list.isArray() && !list.isMissingNode()) {
+      throw new BadTextException(
+          column + " must be a JSON list such as [{\"role\": \"user\", \"content\": \"Hello\"}]");
+    }
+    for (int i = 0; i < list.size(); i++) {
+      messages.add(message(list.get(i), "message " + (i + 1) + " of " + column, learned));
+    }
+  }
+
+  /** A cell of a table holds its list as JSON. */
+  private static JsonNode parsed(String cell) {
+    try {
+      return Json.MAPPER
+          .reader()
+          .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .readTree(cell);
+    } catch (JsonProcessingException e) {
+      return TextNode.valueOf(cell);
+    }
+  }
+
+  private static Message message(JsonNode message, String where, boolean learned)
+      throws BadTextException {
+    String name = message.path(message.has("role") ? "role" : "from").asText();
+    Role role = ROLES.get(name.strip().toLowerCase(Locale.ROOT));
+    if (role == null) {
+      throw new BadTextException(
+          "%s has %s: it must be system, user or assistant"
+              .formatted(
+                  where, name.isEmpty() ? "no role" : "the role " + Rows.shown(List.of(name))));
+    }
+    for (String key : UNSUPPORTED) {
+      requireEmpty(key, message.path(key));
+    }
+    double weight = message.hasNonNull("weight") ? message.get("weight").asDouble(-1) : 1;
+    if (weight != 0 && weight != 1) {
+      throw new BadTextException(
+          "the weight of " + where + " must be 1, or 0 for an answer that is not learned");
+    }
+    return new Message(
+        role,
+        content(
+            message.path(message.has("content") ? "content" : "value"), "the content of " + where),
+        learned && weight == 1);
+  }
+
+  private static void requireEmpty(String key, JsonNode value) throws BadTextException {
+    if (!value.isEmpty() || !value.asText("").isEmpty()) {
+      throw new BadTextException(
+          key + " is not supported: write it into the content of the messages, or remove it");
+    }
+  }
+
+  private static String content(JsonNode value, String where) throws BadTextException {
+    boolean parts =
+        value.isArray() && value.valueStream().allMatch(part -> part.path("text").isTextual());
+    if (!parts && !value.isTextual() && !value.isNull() && !value.isIntegralNumber()) {
+      throw new BadTextException(where + " is missing or no text: write a text in quotes");
+    }
+    String text =
+        parts
+            ? value
+                .valueStream()
+                .map(part -> part.get("text").asText())
+                .collect(Collectors.joining())
+            : value.asText("");
+    if (text.indexOf('\0') >= 0) {
+      throw new BadTextException(
+          where + " holds a NUL character: state data.encoding, or mend the row");
+    }
+    return text;
+  }
+}

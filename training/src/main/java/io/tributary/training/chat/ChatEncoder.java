@@ -1,0 +1,208 @@
+package io.tributary.training.chat;
+
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.chat.ChatText.Kind;
+import io.tributary.training.chat.ChatText.Piece;
+import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.pretrained.ChatFiles;
+import io.tributary.training.tokens.ByteTokenizer;
+import io.tributary.training.tokens.TextTokenizer;
+import io.tributary.training.tokens.TokenizerFile;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a model's tokens of conversations. A decoder reads them in its chat format. An
+ * encoder-decoder writes the last answer, and its source is the messages before that.
+ *
+ * <p>A conversation that the format cannot write is an {@link IllegalArgumentException}. For one
+ * thread.
+ */
+public final class ChatEncoder implements AutoCloseable {
+  private static @Nullable BaseModel keptFor;
+  private static @Nullable ChatEncoder kept;
+
+  private final ChatFormat format;
+  private final MarkedTokenizer tokenizer;
+  private final OptionalInt decoderStart; // of an encoder-decoder
+  private final Map.Entry<Integer, String> endOfTurn;
+  private final Pattern special;
+  private final Map<String, String> marked = new HashMap<>();
+
+  private ChatEncoder(ChatFormat format, MarkedTokenizer tokenizer, OptionalInt decoderStart) {
+    this.format = format;
+    this.tokenizer = tokenizer;
+    this.decoderStart = decoderStart;
+    this.endOfTurn =
+        ChatFormats.endOfTurn(format, tokenizer.special())
+            .orElseThrow(
+                () -> {
+                  tokenizer.close();
+                  return UserErrorException.usage(
+                      "the model has no special token that ends an answer: name one in model.chat-format, or take another model");
+                });
+    this.special =
+        Pattern.compile(
+            tokenizer.special().values().stream()
+                .sorted(Comparator.comparingInt(String::length).reversed())
+                .map(Pattern::quote)
+                .collect(Collectors.joining("|")));
+  }
+
+  /** Of a decoder. */
+  static ChatEncoder of(TokenizerFile tokenizer, ChatFormat format) {
+    return new ChatEncoder(format, new RenamedTokenizer(tokenizer, format), OptionalInt.empty());
+  }
+
+  private static ChatEncoder of(
+      TextModelConfig model, ChatFiles files, Supplier<ChatFormat> ofDecoder) {
+    if (model.stack() != Stack.ENCODER_DECODER) {
+      return of(files.tokenizer(), ofDecoder.get());
+    }
+    ChatFormat format = ChatFormats.plain(files);
+    try (TextTokenizer words = files.open()) {
+      return new ChatEncoder(
+          format,
+          new RenamedTokenizer(files.tokenizer(), format),
+          OptionalInt.of(new TokenizerText(words, model.vocabularySize()).start()[0]));
+    }
+  }
+
+  /** Of a model that reads bytes, in the plain format. */
+  public static ChatEncoder ofBytes(Stack stack) {
+    return new ChatEncoder(
+        ChatFormat.plain("", MarkedTokenizer.Bytes.END),
+        new MarkedTokenizer.Bytes(),
+        stack == Stack.ENCODER_DECODER ? OptionalInt.of(ByteTokenizer.BEGIN) : OptionalInt.empty());
+  }
+
+  /** Opens that of any model, to talk with it; the file is the tokenizer of an imported one. */
+  public static ChatEncoder toTalk(TextModelConfig model, Path tokenizer) {
+    if (model.tokenizer().equals(TextModelConfig.BYTES)) {
+      return ofBytes(model.stack());
+    }
+    ChatFiles files =
+        model.base() == null
+            ? ChatFiles.beside(tokenizer, model.tokenizer())
+            : ChatFiles.of(model.base());
+    return of(model, files, () -> ChatFormats.toTalk(model, files));
+  }
+
+  /**
+   * Lends that of a base model to a site. It stays open for the next: a simulation has thousands.
+   */
+  public static synchronized <T> T atSite(TextModelConfig model, Function<ChatEncoder, T> work) {
+    ChatEncoder encoder = kept;
+    if (encoder == null || !model.base().equals(keptFor)) {
+      ChatFiles files = ChatFiles.of(model.base());
+      ChatEncoder opened = of(model, files, () -> ChatFormats.atSite(model.base(), files));
+      if (encoder != null) {
+        encoder.close();
+      }
+      encoder = opened;
+      kept = opened;
+      keptFor = model.base();
+    }
+    return work.apply(encoder);
+  }
+
+  /** A conversation to learn from. */
+  public ChatExample example(List<Message> messages, int contextLength) {
+    ChatTokens written = written(messages);
+    if (decoderStart.isEmpty()) {
+      return new ChatExample(new int[0], written.ids(), written.targets(), contextLength);
+    }
+    int[] answer = IntStream.concat(decoderStart.stream(), IntStream.of(written.ids())).toArray();
+    BitSet all = new BitSet();
+    all.set(1, answer.length);
+    return new ChatExample(
+        source(messages.subList(0, lastAnswer(messages))).ids(), answer, all, contextLength);
+  }
+
+  /** The same for people, with the targets in double brackets. */
+  public String shown(List<Message> messages, int contextLength) {
+    return decoderStart.isEmpty()
+        ? written(messages).shown(contextLength + 1)
+        : source(messages.subList(0, lastAnswer(messages))).shown(contextLength)
+            + "\n"
+            + written(messages).shown(contextLength);
+  }
+
+  /** What the decoder reads. */
+  ChatTokens written(List<Message> messages) {
+    return tokens(
+        decoderStart.isEmpty()
+            ? ChatText.of(format, messages).pieces()
+            : alone(Kind.ANSWER, messages.get(lastAnswer(messages)).content(), Kind.END_OF_ANSWER));
+  }
+
+  /** What the model reads before it answers: a decoder's prompt, or an encoder's source. */
+  int[] prompt(List<Message> messages, boolean thinks) {
+    return (decoderStart.isEmpty()
+            ? tokens(ChatText.prompt(format, messages, thinks).pieces())
+            : source(messages))
+        .ids();
+  }
+
+  int endOfTurn() {
+    return endOfTurn.getKey();
+  }
+
+  /** Whether the model can write a think block before its answer. */
+  public boolean reasons() {
+    return format.reasoning();
+  }
+
+  private static int lastAnswer(List<Message> messages) {
+    int last = messages.stream().map(Message::learned).toList().lastIndexOf(true);
+    if (last < 1) {
+      throw new IllegalArgumentException("there is no answer after a prompt");
+    }
+    return last;
+  }
+
+  private ChatTokens source(List<Message> messages) {
+    return tokens(
+        alone(
+            Kind.PROMPT,
+            messages.stream().map(Message::content).collect(Collectors.joining("\n\n")),
+            Kind.MARKUP));
+  }
+
+  private List<Piece> alone(Kind kind, String text, Kind end) {
+    return List.of(
+        new Piece(Kind.MARKUP, format.begin()),
+        new Piece(kind, text),
+        new Piece(end, endOfTurn.getValue()));
+  }
+
+  private ChatTokens tokens(List<Piece> pieces) {
+    return new ChatTokens(
+        pieces,
+        tokenizer,
+        markup ->
+            marked.computeIfAbsent(
+                markup, any -> special.matcher(markup).replaceAll(MarkedTokenizer.MARK + "$0")),
+        endOfTurn.getValue());
+  }
+
+  @Override
+  public void close() {
+    tokenizer.close();
+  }
+}

@@ -1,0 +1,66 @@
+package io.tributary.training.chat;
+
+import io.tributary.training.engine.TokenBatch;
+import java.util.Arrays;
+import java.util.BitSet;
+
+/** One conversation as a model reads it: cut to its context, and after its last target. */
+public final class ChatExample {
+  /** Of a conversation that cannot be written, or an empty record. */
+  public static final ChatExample NONE = new ChatExample(new int[0], new int[0], new BitSet(), 1);
+
+  private final int[] source;
+  private final int[] tokens;
+  private final BitSet targets;
+  private final int length;
+  private final boolean cut;
+
+  /** The source is empty but for an encoder-decoder. */
+  ChatExample(int[] source, int[] tokens, BitSet targets, int contextLength) {
+    this.source = cutSource(source, contextLength);
+    this.targets = targets.get(0, contextLength + 1);
+    this.targets.clear(0); // nothing predicts the first token
+    this.tokens = Arrays.copyOf(tokens, this.targets.length());
+    this.length = source.length + tokens.length;
+    this.cut = targets.length() > contextLength + 1 || source.length > contextLength;
+  }
+
+  /** A source keeps its last token, which ends it. */
+  private static int[] cutSource(int[] source, int most) {
+    if (source.length <= most) {
+      return source;
+    }
+    int[] kept = Arrays.copyOf(source, most);
+    kept[most - 1] = source[source.length - 1];
+    return kept;
+  }
+
+  /** Tokens before the cut. */
+  public int length() {
+    return length;
+  }
+
+  /** Whether the context is too short for its last answer. */
+  public boolean isCut() {
+    return cut;
+  }
+
+  /** Tokens that the loss counts. */
+  public int targetCount() {
+    return targets.cardinality();
+  }
+
+  /**
+   * Sets an empty sequence of a batch. Targets go by position, so an end token that also pads is
+   * learned.
+   */
+  void fill(TokenBatch batch, int sequence) {
+    for (int i = 0; i < source.length; i++) {
+      batch.setSource(sequence, i, source[i]);
+    }
+    for (int i = 0; i + 1 < tokens.length; i++) {
+      batch.setInput(sequence, i, tokens[i]);
+      batch.setTarget(sequence, i, targets.get(i + 1) ? tokens[i + 1] : TokenBatch.NO_TARGET);
+    }
+  }
+}
