@@ -1,5 +1,8 @@
 package io.tributary.client;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.client.chat.Conversations;
+import io.tributary.client.data.ConversationReport;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
@@ -13,6 +16,7 @@ import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -52,6 +56,7 @@ import java.util.stream.Collectors;
  * @param problems all findings, the worst first
  * @param problemsLeftOut how many more there were
  * @param layouts how the files were read
+ * @param conversations null unless the texts are conversations
  */
 public record DataReport(
     String path,
@@ -71,8 +76,8 @@ public record DataReport(
     DataForJob forJob,
     List<DataProblem> problems,
     long problemsLeftOut,
-    List<FileLayout> layouts) {
-
+    List<FileLayout> layouts,
+    @JsonInclude(JsonInclude.Include.NON_NULL) ConversationReport conversations) {
   /** Without layouts. */
   public DataReport(
       String path,
@@ -110,7 +115,8 @@ public record DataReport(
         forJob,
         problems,
         problemsLeftOut,
-        List.of());
+        List.of(),
+        null);
   }
 
   private static final int NAMED = 20;
@@ -146,7 +152,8 @@ public record DataReport(
       return withoutTexts(reading);
     }
     SiteData data = SiteData.of(reading.dataset(), site.tokenizerPath(), limits);
-    TokenizedTexts texts = counted(data, job);
+    ConversationReport chats = Conversations.of(data).map(all -> all.report(job)).orElse(null);
+    TokenizedTexts texts = counted(data, chats == null ? job : null);
     int copies = new TextCopies(data.by(TextModelConfig.BYTES).orElseThrow()).count();
     boolean governed = job != null && (job.protectsRecords() || site.privacy() != null);
     if (governed) {
@@ -154,8 +161,11 @@ public record DataReport(
     }
     DataForJob forJob = job == null || governed ? null : forJob(site, job, data);
     warnOfTexts(reading, copies, problems);
+    if (chats != null) {
+      chats.warnings().forEach(warning -> warn(problems, "%s", warning));
+    }
     if (forJob != null) {
-      addProblems(forJob, texts, problems);
+      addProblems(chats == null ? forJob : Kinds.with(forJob, "texts-cut", 0), texts, problems);
     }
     problems.sort(Comparator.comparing(DataProblem::severity).reversed());
     return new DataReport(
@@ -168,15 +178,18 @@ public record DataReport(
         reading.dataset().textCount(),
         reading.dataset().byteCount(),
         copies,
-        tokenizerOf(data, job),
-        (long) texts.tokens().length(),
-        TextLengths.of(texts),
+        chats != null && chats.contextLength() == null
+            ? TextModelConfig.BYTES
+            : tokenizerOf(data, job),
+        chats == null ? (long) texts.tokens().length() : chats.tokens(),
+        chats == null ? TextLengths.of(texts) : chats.lengths(),
         labels(reading),
         texts.textsWithoutLabel(),
         forJob,
         List.copyOf(problems),
         reading.problemsLeftOut(),
-        reading.layouts());
+        reading.layouts(),
+        chats);
   }
 
   private static DataReport withoutTexts(DataReading reading) {
@@ -198,7 +211,8 @@ public record DataReport(
         null,
         reading.problems(),
         reading.problemsLeftOut(),
-        reading.layouts());
+        reading.layouts(),
+        null);
   }
 
   /** That of the first file which has one. */
@@ -324,6 +338,9 @@ public record DataReport(
   public String text() {
     StringBuilder out = new StringBuilder();
     describe(out);
+    if (conversations != null) {
+      conversations.lines().forEach(each -> line(out, "%s", each));
+    }
     if (forJob != null) {
       describe(out, forJob);
     }

@@ -28,7 +28,10 @@ record SiteVersion(List<String> capabilities) {
             : Stream.of(
                     job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
                     job.masksUpdates() ? Caller.MASKED_SUMS : null,
-                    job.model().base() != null ? Caller.BASE_MODELS : null)
+                    job.model().base() != null ? Caller.BASE_MODELS : null,
+                    job.model().base() != null && job.model().base().chatFormat() != null
+                        ? Caller.CHAT
+                        : null)
                 .filter(needed -> needed != null && !capabilities.contains(needed))
                 .findFirst();
     return lacking.map(

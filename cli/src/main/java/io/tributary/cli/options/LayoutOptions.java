@@ -1,6 +1,7 @@
 package io.tributary.cli.options;
 
 import io.tributary.cli.Usage;
+import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.TextEncoding;
 import java.util.HashMap;
 import java.util.List;
@@ -60,6 +61,19 @@ public final class LayoutOptions {
       description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: auto.")
   private TextEncoding encoding;
 
+  @Option(
+      names = "--prompt-column",
+      paramLabel = "COLUMN",
+      description =
+          "Conversations: the column with the user's message. May be repeated. Default: detected.")
+  private List<String> promptColumns;
+
+  @Option(
+      names = "--completion-column",
+      paramLabel = "COLUMN",
+      description = "Conversations: the column with the answer. Default: detected.")
+  private String completionColumn;
+
   /** What the command line states, by the keys under {@code data} in a site's file. */
   public Map<String, Object> stated() {
     Usage.require(
@@ -73,6 +87,11 @@ public final class LayoutOptions {
     keys.put("header-line", headerLine);
     keys.put("footer-rows", footerRows);
     keys.put("quotes", quotes);
+    if (promptColumns != null || completionColumn != null) {
+      keys.put(
+          "chat",
+          Usage.checked(() -> new ChatColumns(null, promptColumns, completionColumn, null)));
+    }
     keys.put(
         "missing-values", missingValues == null ? null : List.of(missingValues.split(" *, *", -1)));
     keys.values().removeIf(Objects::isNull);

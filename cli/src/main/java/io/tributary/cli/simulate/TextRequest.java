@@ -76,6 +76,9 @@ public record TextRequest(
     if (data == null) {
       return true;
     }
+    if (new TextCorpus(source.get()).holdsConversations()) {
+      return false;
+    }
     if (!job.model().textConfig().tokenizer().equals(TextModelConfig.BYTES)) {
       return !new TextCorpus(source.get()).hasColumns();
     }

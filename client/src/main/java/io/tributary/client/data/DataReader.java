@@ -39,7 +39,7 @@ public final class DataReader {
 
   /** The same, and tells {@code sites} the site of each row unless it is null. */
   static DataReading read(DataSource stated, DataLimits limits, SiteColumn sites) {
-    DataSource source = stated.completed();
+    DataSource source = stated.asConversations().orElseGet(stated::completed);
     if (source.holdsTable()) {
       throw new UserErrorException(
           Kind.USAGE,
@@ -84,7 +84,9 @@ public final class DataReader {
                         .formatted(label, count));
               }
             });
-    warnOfTables(stated, files, problems);
+    if (source.chat() == null) {
+      warnOfTables(stated, files, problems);
+    }
     warnOfUnusedLabels(source, collector.ownLabels(), problems);
     return new DataReading(
         source,

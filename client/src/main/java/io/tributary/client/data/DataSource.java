@@ -15,9 +15,12 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Where a site's texts or its table are, and how to read them: {@code data} of its file, which is a
@@ -51,6 +54,7 @@ import java.util.regex.Pattern;
  * @param footerRows how many rows at the end of each file are no data; null to detect totals
  * @param quotes whether quotes enclose cells; null for true, with a check for stray ones
  * @param missingValues what marks a missing value in every column, beside the usual markers
+ * @param chat where a row holds its conversation; null to detect whether it holds one
  */
 public record DataSource(
     String path,
@@ -70,7 +74,8 @@ public record DataSource(
     Integer headerLine,
     Integer footerRows,
     Boolean quotes,
-    @JsonDeserialize(contentUsing = Word.class) List<String> missingValues) {
+    @JsonDeserialize(contentUsing = Word.class) List<String> missingValues,
+    ChatColumns chat) {
   private static final int MAX_HEADER_LINE = 100_000;
   private static final int MAX_FOOTER_ROWS = 100;
   private static final int MAX_TEXT_COLUMNS = 64;
@@ -193,11 +198,59 @@ public record DataSource(
       Checks.absent("data.columns", columns == null ? null : columns.keySet(), tables);
       Checks.absent("data.decimal-comma", decimalComma, tables);
     }
+    if (chat != null
+        && (Stream.of(text, label, labels, columns, decimalComma).anyMatch(Objects::nonNull)
+            || (format != null && !TextColumns.hasRows(format)))) {
+      throw new IllegalArgumentException(
+          "data.chat is for conversations in csv or json-lines: it does not go with another data.format, or with data.text, label, labels, columns or decimal-comma");
+    }
     if (columns != null) {
       columns.forEach(
           (name, column) -> Checks.required("data.columns." + name, column, "this site's file"));
       columns = Collections.unmodifiableMap(new TreeMap<>(columns));
     }
+  }
+
+  /** Data in which conversations are detected. */
+  public DataSource(
+      String path,
+      DataFormat format,
+      List<String> text,
+      String label,
+      Map<String, String> labels,
+      String delimiter,
+      Boolean header,
+      TextEncoding encoding,
+      Map<String, Column> columns,
+      Boolean decimalComma,
+      String person,
+      Database database,
+      ImageSize resize,
+      String sheet,
+      Integer headerLine,
+      Integer footerRows,
+      Boolean quotes,
+      List<String> missingValues) {
+    this(
+        path,
+        format,
+        text,
+        label,
+        labels,
+        delimiter,
+        header,
+        encoding,
+        columns,
+        decimalComma,
+        person,
+        database,
+        resize,
+        sheet,
+        headerLine,
+        footerRows,
+        quotes,
+        missingValues,
+        null);
   }
 
   /** Files whose sheet, titles and totals are detected. */
@@ -253,7 +306,12 @@ public record DataSource(
 
   /** Whether what is there has columns, none of which is named as a text. */
   public boolean holdsTable() {
-    return text == null && completed().format().hasColumns();
+    return text == null && asConversations().isEmpty() && completed().format().hasColumns();
+  }
+
+  /** The same with {@code chat} and a format, if it holds conversations. */
+  public Optional<DataSource> asConversations() {
+    return ConversationFiles.detect(this);
   }
 
   /** How a column of a job is written here; it has a name. */

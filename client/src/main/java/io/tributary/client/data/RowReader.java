@@ -40,6 +40,11 @@ final class RowReader {
     this.bad = bad;
   }
 
+  /** Reports a row that its reader cannot use. */
+  void refuse(Path file, long line, String problem) throws IOException {
+    bad.row(file, line, problem);
+  }
+
   /** Of the files that were read. */
   List<FileLayout> layouts() {
     return List.copyOf(layouts.values());
@@ -149,7 +154,7 @@ final class RowReader {
     TableFooter rows =
         new TableFooter(
             head,
-            source.footerRows() == null && source.text() != null
+            source.footerRows() == null && (source.text() != null || source.chat() != null)
                 ? Integer.valueOf(0)
                 : source.footerRows(),
             names.size(),

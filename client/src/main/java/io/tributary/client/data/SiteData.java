@@ -98,6 +98,11 @@ public final class SiteData {
         });
   }
 
+  /** Its conversations, each as a JSON list of messages; empty for all other data. */
+  public Optional<List<String>> conversations() {
+    return dataset == null ? Optional.empty() : dataset.conversations();
+  }
+
   /** Whether it is a table. */
   public boolean holdsTable() {
     return table != null;

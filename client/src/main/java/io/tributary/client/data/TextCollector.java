@@ -308,7 +308,8 @@ final class TextCollector {
                 ? null
                 : Stream.concat(persons.stream(), personsOfEmpty.stream())
                     .mapToLong(name -> name)
-                    .toArray());
+                    .toArray(),
+            source.chat() != null);
   }
 
   /** Rows or files, empty and bad ones too. */

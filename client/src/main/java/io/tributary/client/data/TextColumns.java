@@ -52,6 +52,7 @@ public final class TextColumns {
    */
   public static Optional<DataSource> detect(DataSource stated) {
     if (stated.text() != null
+        || stated.asConversations().isPresent()
         || stated.columns() != null
         || stated.decimalComma() != null
         || !Files.exists(stated.location())) {

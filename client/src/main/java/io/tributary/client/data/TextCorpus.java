@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -33,6 +34,7 @@ public final class TextCorpus {
   private final DataSource stated;
   private final Path root;
   private final List<Path> files;
+  private Boolean conversations; // null until it is asked
 
   /** The texts at a source's path. Its other keys hold for each part that can use them. */
   public TextCorpus(DataSource stated) {
@@ -41,9 +43,17 @@ public final class TextCorpus {
     this.files = DataFiles.at(root);
   }
 
+  /** Whether its parts are conversations. */
+  public boolean holdsConversations() {
+    if (conversations == null) {
+      conversations = stated.asConversations().isPresent();
+    }
+    return conversations;
+  }
+
   /** Whether any file is CSV or JSON Lines. */
   public boolean hasColumns() {
-    return files.stream().map(this::format).anyMatch(TextColumns::hasRows);
+    return files.stream().map(this::format).anyMatch(TextColumns::hasRows) || holdsConversations();
   }
 
   /**
@@ -188,6 +198,14 @@ public final class TextCorpus {
           part
               + " is a link to a directory, which is not followed: use the directory itself, or links to its files");
     }
+    if (neededLabel == null && holdsConversations()) {
+      return Kinds.with(
+              Kinds.with(stated, "path", part.toString()),
+              "chat",
+              Objects.requireNonNullElse(stated.chat(), ChatColumns.USUAL))
+          .asConversations()
+          .orElseThrow();
+    }
     List<Path> own = DataFiles.at(part);
     List<DataFormat> formats = own.stream().map(this::format).distinct().sorted().toList();
     if (formats.size() > 1 || formats.contains(DataFormat.SQL)) {
@@ -258,12 +276,19 @@ public final class TextCorpus {
     if (found.names().contains("messages") && option.equals("--text") && !found.has(column)) {
       throw usage(
           file
-              + " looks like chat messages, and chat templates are not applied: join each conversation into one field named text, or name a column of plain texts by --text");
+              + " looks like conversations, which need a model that writes text, and lists of roles and contents at every site: or name a column of plain texts by --text");
     }
     if (!found.names().isEmpty() && !found.has(column)) {
       throw usage(
-          "%s has no column %s: name one of its columns (%s) by %s"
-              .formatted(file, column, Rows.shown(found.names()), option));
+          "%s has no column %s: name one of its columns (%s) by %s%s"
+              .formatted(
+                  file,
+                  column,
+                  Rows.shown(found.names()),
+                  option,
+                  option.equals("--text")
+                      ? ", or for conversations by --prompt-column and --completion-column"
+                      : ""));
     }
   }
 

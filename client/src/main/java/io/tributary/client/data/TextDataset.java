@@ -3,9 +3,11 @@ package io.tributary.client.data;
 import io.tributary.common.config.UserErrorException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The texts of one site, in whatever shape they lay on its disk, and the labels that they have.
@@ -23,6 +25,7 @@ public final class TextDataset {
   private final byte[] bytes;
   private final List<Text> texts;
   private final int emptyTexts;
+  private final boolean conversations;
   private final long[] persons; // of the texts, then of the empty ones; null without data.person
 
   /**
@@ -35,6 +38,17 @@ public final class TextDataset {
   record Text(String label, int start, int end) {}
 
   TextDataset(Path source, byte[] bytes, List<Text> texts, int emptyTexts, long[] persons) {
+    this(source, bytes, texts, emptyTexts, persons, false);
+  }
+
+  TextDataset(
+      Path source,
+      byte[] bytes,
+      List<Text> texts,
+      int emptyTexts,
+      long[] persons,
+      boolean conversations) {
+    this.conversations = conversations;
     this.emptyTexts = emptyTexts;
     this.persons = persons;
     this.source = source;
@@ -103,6 +117,26 @@ public final class TextDataset {
   /** The person of each record; null without {@code data.person}. */
   long[] persons() {
     return persons;
+  }
+
+  /** Its texts, if they are conversations: each is a JSON list of messages. */
+  Optional<List<String>> conversations() {
+    return !conversations
+        ? Optional.empty()
+        : Optional.of(
+            new AbstractList<>() {
+              @Override
+              public String get(int index) {
+                Text text = texts.get(index);
+                return new String(
+                    bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8);
+              }
+
+              @Override
+              public int size() {
+                return texts.size();
+              }
+            });
   }
 
   /** Length of {@link #bytes()}. */

@@ -18,6 +18,8 @@ import java.util.stream.LongStream;
  * file with just those rows.
  */
 public final class TextDatasets {
+  private static final int CONVERSATIONS = 'c';
+
   private TextDatasets() {}
 
   /** The records with these indices, which ascend. */
@@ -81,6 +83,9 @@ public final class TextDatasets {
         out.writeLong(person);
       }
     }
+    if (dataset.conversations().isPresent()) { // other data keeps its digest
+      out.write(CONVERSATIONS);
+    }
     return bytes.toByteArray();
   }
 
@@ -100,7 +105,7 @@ public final class TextDatasets {
     for (int i = 0; persons != null && i < persons.length; i++) {
       persons[i] = in.readLong();
     }
-    return new TextDataset(null, bytes, texts, emptyTexts, persons);
+    return new TextDataset(null, bytes, texts, emptyTexts, persons, in.read() == CONVERSATIONS);
   }
 
   private static final class Builder {
@@ -109,6 +114,7 @@ public final class TextDatasets {
     private final LongStream.Builder persons = LongStream.builder();
     private final LongStream.Builder personsOfEmpty = LongStream.builder();
     private int emptyTexts;
+    private boolean conversations;
 
     void add(TextDataset from, int record) {
       boolean empty = record >= from.textCount();
@@ -116,6 +122,7 @@ public final class TextDatasets {
     }
 
     void add(TextDataset from, int record, boolean empty, String label) {
+      conversations = from.conversations().isPresent();
       if (from.persons() != null) {
         (empty ? personsOfEmpty : persons).add(from.persons()[record]);
       }
@@ -135,7 +142,12 @@ public final class TextDatasets {
     TextDataset build() {
       long[] all = LongStream.concat(persons.build(), personsOfEmpty.build()).toArray();
       return new TextDataset(
-          null, bytes.toByteArray(), texts, emptyTexts, all.length == 0 ? null : all);
+          null,
+          bytes.toByteArray(),
+          texts,
+          emptyTexts,
+          all.length == 0 ? null : all,
+          conversations);
     }
   }
 }

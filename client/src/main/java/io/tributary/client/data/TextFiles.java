@@ -42,6 +42,21 @@ final class TextFiles {
    * @throws BadTextException if the rest of the file cannot be made sense of
    */
   void read(Path file) throws IOException {
+    if (source.chat() != null) {
+      ConversationFiles.read(
+          file,
+          source,
+          rows,
+          (in, line, row) ->
+              addRow(
+                  in,
+                  line,
+                  ConversationRow.text(row, source.chat()),
+                  null,
+                  person(row),
+                  site(row)));
+      return;
+    }
     switch (source.format()) {
       case SQL, IMAGES -> throw new IllegalStateException(source.format() + " holds no texts");
       case TEXT -> whole(file, null);

@@ -16,8 +16,12 @@ public record TextLengths(
     int shortest, int median, int nineOfTen, int ninetyNineOfHundred, int longest) {
   /** Of these texts, one at least. */
   public static TextLengths of(TokenizedTexts texts) {
-    int[] lengths = lengths(texts);
-    Arrays.sort(lengths);
+    return ofEach(lengths(texts));
+  }
+
+  /** Of these lengths, one at least. */
+  public static TextLengths ofEach(int... each) {
+    int[] lengths = Arrays.stream(each).sorted().toArray();
     return new TextLengths(
         lengths[0],
         quantile(lengths, 50),

@@ -54,6 +54,9 @@ public record DataForJob(
     if (job.data().features() != null) {
       return unplanned(job, 0, List.of(), Map.of(), ModelTrainer.NO_TABLE);
     }
+    if (data.conversations().isPresent()) {
+      return ChatTasks.forJob(job, data).orElseThrow();
+    }
     TextModelConfig model = job.model().textConfig();
     TokenizedTexts texts = data.readBy(model).orElse(null);
     List<String> missing = List.of();
@@ -91,7 +94,7 @@ public record DataForJob(
     }
   }
 
-  private static DataForJob unplanned(
+  static DataForJob unplanned(
       JobSpec job,
       Integer contextLength,
       List<String> missing,

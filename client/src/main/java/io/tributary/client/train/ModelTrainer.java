@@ -177,6 +177,9 @@ public final class ModelTrainer implements LocalTrainer {
             }
           });
     }
+    if (site.conversations().isPresent()) {
+      return ChatTasks.records(job, site, engine).orElseThrow();
+    }
     TokenizedTexts all = TaskExamples.tokenized(job, site);
     try {
       SingleTexts texts = all.single(job);
@@ -326,9 +329,11 @@ public final class ModelTrainer implements LocalTrainer {
   }
 
   private static ExampleSource examples(JobSpec job, List<SiteData> data) {
-    return data.size() == 1
-        ? TaskExamples.of(job, data.get(0))
-        : new UnitedExamples(data.stream().map(each -> TaskExamples.of(job, each)).toList());
+    List<ExampleSource> each =
+        data.stream()
+            .map(site -> ChatTasks.examples(job, site).orElseGet(() -> TaskExamples.of(job, site)))
+            .toList();
+    return each.size() == 1 ? each.get(0) : new UnitedExamples(each);
   }
 
   /**
@@ -359,7 +364,10 @@ public final class ModelTrainer implements LocalTrainer {
               : "the job reads pictures but this site's data is none: its file must name folders of them as data, perhaps with data.format: images");
     }
     if (!data.holdsTable()) {
-      throw new TaskRefusedException(NO_TABLE);
+      throw new TaskRefusedException(
+          data.conversations().isPresent()
+              ? "the job reads a table but this site's data is taken as conversations: if it is a table, state data.columns: {} in the site's file"
+              : NO_TABLE);
     }
   }
 

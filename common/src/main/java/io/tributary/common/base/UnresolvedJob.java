@@ -24,7 +24,14 @@ import java.util.function.IntSupplier;
  */
 public final class UnresolvedJob {
   private static final List<String> MODEL_KEYS =
-      List.of("from", "revision", "tuning", "context-length", "initial-weights", "personal");
+      List.of(
+          "from",
+          "revision",
+          "tuning",
+          "context-length",
+          "initial-weights",
+          "personal",
+          "chat-format");
   private static final List<String> ALL_LINEAR =
       List.of("attention.input", "attention.output", "feedforward.input", "feedforward.output");
 
@@ -87,6 +94,13 @@ public final class UnresolvedJob {
     return keys.get("model").has("revision") ? text("revision") : null;
   }
 
+  /** What {@code model.chat-format} says, or null. */
+  public JsonNode chatFormat() {
+    return keys.get("model").hasNonNull("chat-format")
+        ? keys.get("model").get("chat-format")
+        : null;
+  }
+
   private String text(String key) {
     JsonNode value = keys.get("model").get(key);
     if (!value.isTextual() || value.asText().isBlank()) {
@@ -130,7 +144,7 @@ public final class UnresolvedJob {
   public JobSpec resolved(TransformerConfig pretrained, List<String> answers, IntSupplier sites) {
     ObjectNode job = keys.deepCopy();
     ObjectNode model = group(job, "model");
-    model.remove(List.of("from", "revision"));
+    model.remove(List.of("from", "revision", "chat-format"));
     fill(
         model,
         "context-length",

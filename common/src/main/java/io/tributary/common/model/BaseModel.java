@@ -16,6 +16,7 @@ import java.nio.file.Path;
  * @param pooler whether it has BERT's pooler; a classifier trains a new one if not
  * @param classifier whether it has a trained head for the job's classes, or for masked tokens
  * @param variant what is special in its family; null if nothing is
+ * @param chatFormat the job's own, or that of its chat template; null if there is neither
  */
 public record BaseModel(
     String name,
@@ -24,7 +25,8 @@ public record BaseModel(
     long bytes,
     boolean pooler,
     boolean classifier,
-    BaseVariant variant) {
+    BaseVariant variant,
+    ChatFormat chatFormat) {
   /** The largest file: what the wire carries. */
   public static final long MAX_BYTES = 8L << 30;
 
@@ -45,6 +47,18 @@ public record BaseModel(
     }
     Checks.digest("model.base.digest", digest, "the SHA-256 of the base model's file");
     Checks.range("model.base.bytes", bytes, 1, MAX_BYTES);
+  }
+
+  /** A base model without a chat format. */
+  public BaseModel(
+      String name,
+      String revision,
+      String digest,
+      long bytes,
+      boolean pooler,
+      boolean classifier,
+      BaseVariant variant) {
+    this(name, revision, digest, bytes, pooler, classifier, variant, null);
   }
 
   /** A base model with plain blocks. */

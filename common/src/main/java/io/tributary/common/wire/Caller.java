@@ -30,6 +30,9 @@ public record Caller(
   /** The same for a job with a base model. */
   public static final String BASE_MODELS = "base-models/1";
 
+  /** The same for a base model with a chat format. */
+  public static final String CHAT = "chat/1";
+
   /** The site reads jobs that say {@code task} as well as those that say {@code objective}. */
   public static final String TASK_JOBS = "task-jobs/1";
 
@@ -41,7 +44,7 @@ public record Caller(
 
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
-      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, TASK_JOBS);
+      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, CHAT, TASK_JOBS);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
@@ -58,6 +61,7 @@ public record Caller(
           PRIVATE_RECORDS,
           MASKED_SUMS,
           BASE_MODELS,
+          CHAT,
           TASK_JOBS,
           JOB_NEWS,
           CONSENT,

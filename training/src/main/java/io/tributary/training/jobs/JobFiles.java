@@ -4,6 +4,7 @@ import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.training.chat.ChatFormats;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
 import io.tributary.training.pretrained.BaseImport;
@@ -75,7 +76,7 @@ public final class JobFiles {
     }
     BaseImport base =
         local(job, directory).map(found -> fromDirectory(job, found)).orElseGet(() -> fromHub(job));
-    return job.resolved(base.model(), base.classes(), sites);
+    return job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
   }
 
   private static Optional<Path> local(UnresolvedJob job, Path directory) {

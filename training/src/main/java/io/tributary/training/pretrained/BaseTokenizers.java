@@ -1,6 +1,5 @@
 package io.tributary.training.pretrained;
 
-import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TextModelConfig;
@@ -37,10 +36,7 @@ public final class BaseTokenizers {
   }
 
   private static TextTokenizer open(BaseModel base) {
-    SourceFiles files = SourceFiles.packedIn(BaseFiles.locate(base));
-    TokenizerFile tokenizer = StatedTokens.tokenizer(files);
-    return HuggingFaceTextTokenizer.open(
-        files.path(SourceFiles.TOKENIZER), tokenizer, StatedTokens.ids(files, tokenizer, "eos"));
+    return ChatFiles.of(base).open();
   }
 
   /** Lends a tokenizer that stays open for the next caller: a simulation has thousands of sites. */

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * {@code tokenizer.json}, which jobs name by its digest and which therefore stays as it came.
  */
 public final class TokenizerSettings {
-  private static final String TEMPLATE = "chat_template.jinja";
+  static final String TEMPLATE = "chat_template.jinja";
 
   private final SourceFiles files;
   private final TokenizerFile tokenizer;
