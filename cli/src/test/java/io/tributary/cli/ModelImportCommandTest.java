@@ -168,11 +168,11 @@ class ModelImportCommandTest {
 
   @Test
   void aRefusalLeavesNothing() throws IOException {
-    Files.writeString(from.resolve("tokenizer.json"), TOKENIZER.replace("BPE", "Unigram"));
+    Files.writeString(from.resolve("tokenizer.json"), TOKENIZER.replace("BPE", "WordLevel"));
     Ran ran = run("model", "import", "--from", from, "--out", to);
     assertThat(ran.exitCode()).isEqualTo(1);
     assertThat(ran.err())
-        .contains("tokenizer.json", "model.type is Unigram")
+        .contains("tokenizer.json", "model.type is WordLevel")
         .doesNotContain("\tat ");
     assertThat(to).doesNotExist();
     try (Stream<Path> files = Files.list(directory)) {

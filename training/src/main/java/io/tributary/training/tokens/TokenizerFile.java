@@ -38,8 +38,8 @@ public record TokenizerFile(
     SpecialTokens special,
     Map<Integer, String> added,
     String digest) {
-  /** Most bytes of a file; that of Llama 3, with 128 thousand tokens, has 17 MB. */
-  public static final int MAX_BYTES = 32 << 20;
+  /** Most bytes of a file; that of Gemma 3, with 262 thousand tokens, has 33 MB. */
+  public static final int MAX_BYTES = 64 << 20;
 
   private static final int MAX_NESTING = 12;
   private static final int MAX_TEXT = 4096;
@@ -66,7 +66,7 @@ public record TokenizerFile(
                       StreamReadConstraints.builder()
                           .maxDocumentLength(MAX_BYTES)
                           .maxNestingDepth(MAX_NESTING)
-                          .maxStringLength(MAX_TEXT)
+                          .maxStringLength(CharacterMap.MAX_LENGTH)
                           .maxNameLength(MAX_TEXT)
                           .maxNumberLength(24)
                           .build())

@@ -10,25 +10,13 @@ import java.util.TreeSet;
 
 /**
  * Which parts a {@code tokenizer.json} may be made of, beside its tokens: the normalizers,
- * pre-tokenizers, post-processors and decoders that BERT, GPT-2 and Llama models use, each with
- * exactly its keys. See {@link TokenizerFile} for why nothing else is let through.
+ * pre-tokenizers, post-processors and decoders that WordPiece, BPE and Unigram tokenizers use, each
+ * with exactly its keys. See {@link TokenizerFile} for why nothing else is let through.
  */
 final class TokenizerRules {
   private static final int MAX_PARTS = 16;
   private static final int MAX_SHORT = 16;
   private static final int MAX_TEMPLATE = 32;
-
-  /**
-   * Patterns by which texts are split before anything else: only known ones, since one of a
-   * stranger may take exponential time. They are those of GPT-2, Llama 3 and its relatives.
-   */
-  private static final Set<String> PATTERNS =
-      Set.of(
-          "'s|'t|'re|'ve|'m|'ll|'d| ?\\p{L}+| ?\\p{N}+| ?[^\\s\\p{L}\\p{N}]+|\\s+(?!\\S)|\\s+",
-          "(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\\r\\n\\p{L}\\p{N}]?\\p{L}+|\\p{N}{1,3}|"
-              + " ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+",
-          "(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\\r\\n\\p{L}\\p{N}]?\\p{L}+|\\p{N}|"
-              + " ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+");
 
   private static final Set<String> BEHAVIORS =
       Set.of("Removed", "Isolated", "MergedWithPrevious", "MergedWithNext", "Contiguous");
@@ -45,17 +33,19 @@ final class TokenizerRules {
               "clean_text:flag handle_chinese_chars:flag strip_accents:maybe* lowercase:flag"),
           Map.entry("Strip", "strip_left:flag strip_right:flag"),
           Map.entry("StripAccents", ""),
+          Map.entry("Precompiled", "precompiled_charsmap:characters"),
+          Map.entry("Nmt", ""),
           Map.entry("NFC", ""),
           Map.entry("NFD", ""),
           Map.entry("NFKC", ""),
           Map.entry("NFKD", ""),
           Map.entry("Lowercase", ""),
-          Map.entry("Replace", "pattern:literal content:text"),
+          Map.entry("Replace", "pattern:replaced content:text"),
           Map.entry("Prepend", "prepend:text"),
           Map.entry("Sequence", "normalizers:parts"));
 
   private static final String METASPACE =
-      "replacement:letter prepend_scheme:scheme* split:flag* add_prefix_space:flag*";
+      "replacement:letter prepend_scheme:scheme* split:flag* add_prefix_space:flag* str_rep:letter*";
   private static final String BYTE_LEVEL =
       "add_prefix_space:flag trim_offsets:flag use_regex:flag*";
 
@@ -105,6 +95,10 @@ final class TokenizerRules {
   void check(ObjectNode tokenizer) {
     require(tokenizer.path("version").asText("").equals("1.0"), "version is not \"1.0\"");
     part("normalizer", tokenizer.path("normalizer"), NORMALIZERS, 0);
+    require(
+        tokenizer.path("normalizer").findValues("precompiled_charsmap").size() <= 1,
+        "normalizer has more than one Precompiled"); // each may make a text longer
+
     part("pre_tokenizer", tokenizer.path("pre_tokenizer"), PRE_TOKENIZERS, 0);
     part("post_processor", tokenizer.path("post_processor"), POST_PROCESSORS, 0);
     part("decoder", tokenizer.path("decoder"), DECODERS, 0);
@@ -138,7 +132,7 @@ final class TokenizerRules {
     if (type.equals("Replace")) { // repeated, a replacement that grows would fill the memory
       require(
           node.get("content").asText().length()
-              <= node.get("pattern").path("String").asText().length(),
+              <= Math.max(1, node.get("pattern").path("String").asText().length()),
           path + ".content is longer than what it replaces");
     } else if (type.equals("TemplateProcessing")) {
       template(path, node);
@@ -168,10 +162,16 @@ final class TokenizerRules {
       case "behavior" ->
           require(BEHAVIORS.contains(value.asText("")), path + " is none of " + BEHAVIORS);
       case "literal" -> literal(path, value);
+      case "characters" -> CharacterMap.check(path, value);
+      case "replaced" -> {
+        if (value.size() != 1 || !KnownPatterns.SPACES.contains(value.path("Regex").asText())) {
+          literal(path, value);
+        }
+      }
       case "pattern" -> {
         if (value.has("Regex")) {
           require(
-              value.size() == 1 && PATTERNS.contains(value.get("Regex").asText("")),
+              value.size() == 1 && KnownPatterns.SPLITS.contains(value.get("Regex").asText("")),
               path + " is a regular expression that is not known here");
         } else {
           literal(path, value);
@@ -271,18 +271,15 @@ final class TokenizerRules {
   }
 
   static int whole(String path, JsonNode value, int least, int most) {
-    require(
-        value.isIntegralNumber()
-            && value.canConvertToInt()
-            && value.asInt() >= least
-            && value.asInt() <= most,
-        path
-            + " is "
-            + shown(value.toString())
-            + " but must be a whole number "
-            + least
-            + " to "
-            + most);
+    // Not by require: a message for each token of a vocabulary would take most of the time.
+    if (!value.isIntegralNumber()
+        || !value.canConvertToInt()
+        || value.asInt() < least
+        || value.asInt() > most) {
+      throw new IllegalArgumentException(
+          "%s is %s but must be a whole number %s to %s"
+              .formatted(path, shown(value.toString()), least, most));
+    }
     return value.asInt();
   }
 

@@ -65,15 +65,19 @@ final class VocabularyRules {
       throw new IllegalArgumentException("model is missing");
     }
     if (!model.has("type")) { // files from before 2021; said here, so that nothing has to guess
-      model.put("type", model.has("merges") ? "BPE" : "WordPiece");
+      model.put(
+          "type", model.has("merges") ? "BPE" : model.has("unk_id") ? "Unigram" : "WordPiece");
     }
     String type = model.path("type").asText("");
     switch (type) {
       case "WordPiece" -> rules.wordPiece(model);
       case "BPE" -> rules.bytePairs(model);
+      case "Unigram" -> rules.unigram(model);
       default ->
           throw new IllegalArgumentException(
-              "model.type is " + TokenizerRules.shown(type) + ": BPE and WordPiece are supported");
+              "model.type is "
+                  + TokenizerRules.shown(type)
+                  + ": BPE, Unigram and WordPiece are supported");
     }
     rules.added(tokenizer.path("added_tokens"));
     rules.size = rules.used.length();
@@ -119,6 +123,33 @@ final class VocabularyRules {
     TokenizerRules.require(
         ids.containsKey(model.path("unk_token").asText()), "model.unk_token is not in model.vocab");
     TokenizerRules.requireWhole("model", model, "max_input_chars_per_word", 1, MAX_WORD);
+  }
+
+  /** Pairs of a token and its log probability, in the order of their ids. */
+  private void unigram(JsonNode model) {
+    TokenizerRules.requireKeys("model", model, Set.of("type", "unk_id", "vocab", "byte_fallback"));
+    JsonNode pieces = model.path("vocab");
+    TokenizerRules.require(
+        pieces.isArray() && !pieces.isEmpty() && pieces.size() <= MAX_TOKENS,
+        "model.vocab is not a list of 1 to " + MAX_TOKENS + " tokens");
+    for (int id = 0; id < pieces.size(); id++) {
+      JsonNode piece = pieces.get(id);
+      String token = piece.path(0).textValue();
+      TokenizerRules.require(
+          piece.size() == 2
+              && token != null
+              && !token.isEmpty()
+              && token.length() <= MAX_TOKEN_LENGTH
+              && piece.get(1).isNumber()
+              && Float.isFinite(piece.get(1).floatValue()),
+          "model.vocab has an entry that is not a token with its score");
+      ids.put(token, id);
+    }
+    used.set(0, pieces.size());
+    TokenizerRules.requireWhole("model", model, "unk_id", 0, pieces.size() - 1);
+    TokenizerRules.require(
+        !model.has("byte_fallback") || model.get("byte_fallback").isBoolean(),
+        "model.byte_fallback is not true or false");
   }
 
   private void bytePairs(JsonNode model) {
@@ -170,13 +201,14 @@ final class VocabularyRules {
         left = merge.get(0).asText();
         right = merge.get(1).asText();
       }
-      TokenizerRules.require(
-          ids.containsKey(left) && ids.containsKey(right) && ids.containsKey(left + right),
-          "model.merges joins "
-              + TokenizerRules.shown(left)
-              + " and "
-              + TokenizerRules.shown(right)
-              + ", which are not all in model.vocab");
+      if (!ids.containsKey(left) || !ids.containsKey(right) || !ids.containsKey(left + right)) {
+        throw new IllegalArgumentException(
+            "model.merges joins "
+                + TokenizerRules.shown(left)
+                + " and "
+                + TokenizerRules.shown(right)
+                + ", which are not all in model.vocab");
+      }
     }
   }
 
@@ -202,7 +234,7 @@ final class VocabularyRules {
     TokenizerRules.require(tokens.isArray(), "added_tokens is not a list");
     TokenizerRules.require(
         tokens.size() <= MAX_ADDED, "added_tokens has more than " + MAX_ADDED + " entries");
-    int next = ids.size();
+    int next = used.cardinality();
     for (JsonNode token : tokens) {
       TokenizerRules.require(token.isObject(), "added_tokens holds something else than tokens");
       TokenizerRules.requireKeys("added_tokens", token, ADDED_KEYS);

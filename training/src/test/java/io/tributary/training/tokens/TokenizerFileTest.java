@@ -43,7 +43,7 @@ class TokenizerFileTest {
       quoteCharacter = '~',
       value = {
         "\"version\":\"1.0\" | \"version\":\"2.0\" | version is not",
-        "\"type\":\"WordPiece\",\"unk | \"type\":\"Unigram\",\"unk | model.type is Unigram",
+        "\"type\":\"WordPiece\",\"unk | \"type\":\"WordLevel\",\"unk | model.type is WordLevel",
         "\"type\":\"BertPreTokenizer\" | \"type\":\"UnicodeScripts\" | pre_tokenizer.type is Unicode",
         "\"lowercase\":true | \"lowercase\":1 | normalizer.lowercase is not true or false",
         ",\"lowercase\":true |  | normalizer.lowercase is not true or false",
@@ -82,7 +82,7 @@ class TokenizerFileTest {
         "{\"String\":\"q\"} | {\"Regex\":\"(a*)*b\"} | not a short",
         "\"behavior\":\"Isolated\" | \"behavior\":\"Other\" | is none of",
         "{\"Regex\":\"'s | {\"Regex\":\"(a*)*b's | regular expression that is not known here",
-        "\"type\":\"NFC\" | \"type\":\"Precompiled\" | normalizers[0].type is Precompiled",
+        "\"type\":\"NFC\" | \"type\":\"Precompiled\" | precompiled_charsmap is damaged",
         "\"type\":\"NFC\" | \"type\":\"Sequence\",\"normalizers\":[{\"type\":\"NFC\"}] | too deeply",
       })
   void refusesABytePairFileWith(String valid, String changed, String part) {
