@@ -59,6 +59,9 @@ public final class NewModelDirectory {
           for (Map.Entry<String, byte[]> file : beside.entrySet()) {
             DurableFiles.write(unfinished.resolve(file.getKey()), file.getValue());
           }
+          if (config.base() != null) {
+            BaseFiles.place(BaseFiles.locate(config.base()), unfinished);
+          }
           model.describe(ModelDescription.of(run, round, digest, config).naming(classes));
         });
     return new ModelDirectory(directory).description().digest();

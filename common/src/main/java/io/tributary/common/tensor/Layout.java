@@ -43,10 +43,14 @@ public record Layout(List<TensorSpec> tensors) {
       }
       expected = tensor.end();
     }
-    if (expected > Integer.MAX_VALUE) {
+    requireFlat(tensors.stream().filter(TensorSpec::trainable).mapToLong(TensorSpec::size).sum());
+  }
+
+  private static void requireFlat(long values) {
+    if (values > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
           "layout has %s parameters: at most %s fit into one flat vector"
-              .formatted(expected, Integer.MAX_VALUE));
+              .formatted(values, Integer.MAX_VALUE));
     }
   }
 
@@ -57,7 +61,13 @@ public record Layout(List<TensorSpec> tensors) {
 
   /** Length of the flat vector. */
   public int parameterCount() {
-    return (int) tensors.get(tensors.size() - 1).end();
+    requireFlat(valueCount());
+    return (int) valueCount();
+  }
+
+  /** Number of values in all tensors; with those of a base model, it may fit no vector. */
+  public long valueCount() {
+    return tensors.get(tensors.size() - 1).end();
   }
 
   /** Number of values in trainable tensors: the length of an update. */
@@ -224,6 +234,12 @@ public record Layout(List<TensorSpec> tensors) {
      * @throws IllegalArgumentException if it is empty, a name stands twice or it is too long
      */
     public Layout build() {
+      requireFlat(end);
+      return buildWithFrozenApart();
+    }
+
+    /** The same where only the trainable tensors must fit into a flat vector. */
+    public Layout buildWithFrozenApart() {
       return new Layout(tensors);
     }
   }
