@@ -35,6 +35,12 @@ public final class ModelTensors {
   /** (d, d): between BERT's first position and its own classifier. */
   public static final String POOLER = "pooler";
 
+  /** (d, d): the first layer of a base model's masked-LM head. */
+  public static final String HEAD_TRANSFORM = "head.transform";
+
+  /** Norm between that layer and the vocabulary. */
+  public static final String HEAD_NORM = "head.norm";
+
   private static final String WEIGHT = ".weight";
   private static final String BIAS = ".bias";
   private static final String GAIN = ".gain";

@@ -45,7 +45,7 @@ final class TransformerLayout {
   static Layout of(TransformerConfig config) {
     Layout.Builder builder = Layout.builder();
     new TransformerLayout(config, builder::add).describe();
-    return builder.build();
+    return builder.buildWithFrozenApart();
   }
 
   /** The trained tensors alone, of a model with a base. */
@@ -71,9 +71,14 @@ final class TransformerLayout {
     TransformerLayout layout =
         new TransformerLayout(
             config,
-            (name, initializer, trainable, shape) ->
-                count[0] +=
-                    Stream.of(shape).mapToDouble(Integer::doubleValue).reduce(1, (a, b) -> a * b));
+            (name, initializer, trainable, shape) -> {
+              double size =
+                  Stream.of(shape).mapToDouble(Integer::doubleValue).reduce(1, (a, b) -> a * b);
+              // A base's frozen tensors are never one vector: each only has to fit by itself.
+              if (trainable || !config.isInBase(name) || size > Integer.MAX_VALUE) {
+                count[0] += size;
+              }
+            });
     layout.describe();
     if (config.tuning().kind() == TuningRules.Kind.LORA) {
       List<String> missing = new ArrayList<>(config.tuning().targets());
@@ -87,9 +92,13 @@ final class TransformerLayout {
     }
     if (count[0] > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
-          ("the model would have %s parameters but at most %s are possible: lower model.width or"
-                  + " model.layers")
-              .formatted((long) count[0], Integer.MAX_VALUE));
+          ("the model would have %s parameters but at most %s are possible: %s")
+              .formatted(
+                  (long) count[0],
+                  Integer.MAX_VALUE,
+                  config.base() == null
+                      ? "lower model.width or model.layers"
+                      : "choose model.tuning.kind lora"));
     }
   }
 
@@ -196,25 +205,42 @@ final class TransformerLayout {
   }
 
   private void head() {
+    if (!config.head().languageModel()) {
+      classifier();
+      return;
+    }
     int width = config.width();
-    if (config.head().kind() == HeadRules.Kind.CLASSIFICATION) {
-      // A classifier is new in every fine-tuning: it is trained whatever else is.
-      int classes = config.head().classes();
-      boolean family = config.head().pooling() == HeadRules.Pooling.FAMILY;
-      if (family && !config.causal()) {
-        boolean trained = trainsAll() || !config.base().pooler();
-        sink.tensor(ModelTensors.weight(ModelTensors.POOLER), normal, trained, width, width);
-        sink.tensor(ModelTensors.bias(ModelTensors.POOLER), ZEROS, trained, width);
-      }
-      sink.tensor(ModelTensors.weight(ModelTensors.CLASSIFIER), normal, true, width, classes);
-      if (!family || !config.causal()) {
-        sink.tensor(ModelTensors.bias(ModelTensors.CLASSIFIER), ZEROS, true, classes);
-      }
-    } else if (!config.head().tied()) {
-      boolean trained = trainsAll() || tuning.kind() == TuningRules.Kind.HEAD_ONLY;
-      String matrix = ModelTensors.weight(ModelTensors.HEAD);
-      sink.tensor(matrix, normal, trained, width, config.vocabularySize());
+    boolean trained = trainsAll() || tuning.kind() == TuningRules.Kind.HEAD_ONLY;
+    if (!config.causal() && config.base() != null && config.base().classifier()) {
+      linear(ModelTensors.HEAD_TRANSFORM, normal, true, width, width);
+      norm(ModelTensors.HEAD_NORM, trainsAll());
+      sink.tensor(
+          ModelTensors.bias(ModelTensors.HEAD),
+          ZEROS,
+          trained || biasOnly(),
+          config.vocabularySize());
+    }
+    if (!config.head().tied()) {
+      sink.tensor(
+          ModelTensors.weight(ModelTensors.HEAD), normal, trained, width, config.vocabularySize());
       adapter(ModelTensors.HEAD, width, config.vocabularySize());
+    }
+  }
+
+  /** A classifier is trained whatever else is. */
+  private void classifier() {
+    int width = config.width();
+    int classes = config.head().classes();
+    boolean pools =
+        config.head().pooling() == HeadRules.Pooling.FAMILY && !config.head().perToken();
+    if (pools && !config.causal()) {
+      boolean trained = trainsAll() || !config.base().pooler();
+      sink.tensor(ModelTensors.weight(ModelTensors.POOLER), normal, trained, width, width);
+      sink.tensor(ModelTensors.bias(ModelTensors.POOLER), ZEROS, trained, width);
+    }
+    sink.tensor(ModelTensors.weight(ModelTensors.CLASSIFIER), normal, true, width, classes);
+    if (!pools || !config.causal()) {
+      sink.tensor(ModelTensors.bias(ModelTensors.CLASSIFIER), ZEROS, true, classes);
     }
   }
 

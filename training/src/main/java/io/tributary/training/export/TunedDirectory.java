@@ -31,6 +31,8 @@ record TunedDirectory(
     implements ModelExport.Plan {
   private static final String CONFIG = "config.json";
   private static final String TOKENIZER_CONFIG = "tokenizer_config.json";
+  private static final List<String> LABEL_KEYS =
+      List.of("id2label", "label2id", "num_labels", "_num_labels", "problem_type");
 
   TunedDirectory {
     if (asAdapter && config.tuning().kind() != TuningRules.Kind.LORA) {
@@ -53,7 +55,7 @@ record TunedDirectory(
       NewTarget.directory(
           out,
           directory -> {
-            for (Map.Entry<String, byte[]> file : smallFiles(base).entrySet()) {
+            for (Map.Entry<String, byte[]> file : smallFiles(base, tensors).entrySet()) {
               Files.createDirectories(directory.resolve(file.getKey()).getParent());
               DurableFiles.write(directory.resolve(file.getKey()), file.getValue());
             }
@@ -70,20 +72,24 @@ record TunedDirectory(
     }
   }
 
-  private Map<String, byte[]> smallFiles(Checkpoint base) throws IOException {
+  private Map<String, byte[]> smallFiles(Checkpoint base, TunedTensors tensors) throws IOException {
     Map<String, byte[]> files = base.smallFiles();
     ObjectNode model = keys(files, CONFIG);
-    model.putArray("architectures").add(base.family().architecture(config.head()));
+    if (!tensors.headless()) {
+      model.putArray("architectures").add(base.family().architecture(config.head()));
+    }
     // Loaded as the source's bfloat16, much of a small change would be rounded away.
     String numbers = type == WeightType.F32 ? "float32" : "float16";
     model.put("dtype", numbers).put("torch_dtype", numbers);
-    model.remove(
-        List.of("id2label", "label2id", "num_labels", "_num_labels", "problem_type", "auto_map"));
+    model.remove("auto_map");
     if (config.head().languageModel()) {
-      model.put("tie_word_embeddings", config.head().tied());
+      if (!tensors.headless()) {
+        model.remove(LABEL_KEYS).put("tie_word_embeddings", config.head().tied());
+      }
     } else {
-      model.put("problem_type", "single_label_classification");
-      model.setAll(ClassNames.keys(classes, config.head().classes()));
+      if (!tensors.classifierUntouched()) {
+        nameAnswers(model);
+      }
       files.remove("generation_config.json");
       if (config.causal()) {
         namePadding(base.tokenizer(), model, files);
@@ -95,12 +101,24 @@ record TunedDirectory(
           .keySet()
           .removeIf(
               name ->
-                  name.equals(CONFIG) || name.matches("modules.json|.*sentence.*|1_Pooling/.*"));
+                  name.equals(CONFIG)
+                      || name.matches("modules.json|.*sentence.*|1_Pooling/.*|2_Dense/.*"));
     }
     files.put(
         asAdapter ? "base_config.json" : CONFIG,
         model.toPrettyString().getBytes(StandardCharsets.UTF_8));
     return files;
+  }
+
+  /** By {@code problem_type}, pipelines choose between softmax, sigmoid and the plain number. */
+  private void nameAnswers(ObjectNode model) {
+    model.remove(LABEL_KEYS).setAll(ClassNames.keys(classes, config.head().classes()));
+    switch (config.head().kind()) {
+      case CLASSIFICATION -> model.put("problem_type", "single_label_classification");
+      case MULTI_LABEL -> model.put("problem_type", "multi_label_classification");
+      case REGRESSION -> model.put("problem_type", "regression");
+      default -> {}
+    }
   }
 
   /**
@@ -132,7 +150,14 @@ record TunedDirectory(
   private Map<String, Object> adapterConfig(Checkpoint base, TunedTensors tensors) {
     Map<String, Object> keys = new LinkedHashMap<>();
     keys.put("peft_type", "LORA");
-    keys.put("task_type", config.head().languageModel() ? "CAUSAL_LM" : "SEQ_CLS");
+    keys.put(
+        "task_type",
+        switch (config.head().kind()) {
+          case CAUSAL_LM -> "CAUSAL_LM";
+          case MASKED_LM -> null;
+          case TOKEN_CLASSIFICATION -> "TOKEN_CLS";
+          case CLASSIFICATION, MULTI_LABEL, REGRESSION -> "SEQ_CLS";
+        });
     keys.put("base_model_name_or_path", config.base().name());
     keys.put("revision", config.base().revision());
     keys.put("r", config.tuning().rank());

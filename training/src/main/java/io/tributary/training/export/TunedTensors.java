@@ -1,6 +1,7 @@
 package io.tributary.training.export;
 
 import io.tributary.common.model.FrozenAdapters;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
@@ -11,6 +12,7 @@ import io.tributary.training.pretrained.Checkpoint.Part;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -25,18 +27,51 @@ final class TunedTensors {
   private final Layout trained;
   private final float[] weights;
   private final List<Part> parts;
+  private final List<String> others;
 
   TunedTensors(Checkpoint base, TransformerConfig config, float[] weights) {
     this.base = base;
     this.config = config;
     this.trained = FrozenAdapters.completed(config);
     this.weights = FrozenAdapters.completed(trained, weights);
-    this.parts = base.parts(base.whole(config));
+    TransformerConfig whole = base.whole(config);
+    this.parts = base.parts(whole);
+    this.others = config.head().kind() == HeadRules.Kind.MASKED_LM ? base.unused(whole) : List.of();
   }
 
-  /** The whole model, with all that was trained added in. */
+  /**
+   * The whole model, with all that was trained added in. An encoder that has no task keeps its
+   * pooler and its other heads.
+   */
   List<ExportTensor> merged() {
-    return parts.stream().map(this::merge).toList();
+    return Stream.concat(parts.stream().map(this::merge), others.stream().map(this::unchanged))
+        .toList();
+  }
+
+  /**
+   * Whether it is an encoder with none of our heads, which therefore stays of the source's class.
+   */
+  boolean headless() {
+    return config.head().kind() == HeadRules.Kind.MASKED_LM && !config.base().classifier();
+  }
+
+  /** Whether the classifier is the source's, and no job has trained it. */
+  boolean classifierUntouched() {
+    TensorSpec change = trained.tensor(ModelTensors.weight(ModelTensors.CLASSIFIER));
+    return config.base().classifier()
+        && IntStream.range((int) change.offset(), (int) change.end())
+            .allMatch(i -> weights[i] == 0);
+  }
+
+  private ExportTensor unchanged(String tensor) {
+    return new ExportTensor(
+        name(tensor),
+        base.shape(tensor),
+        (row, into) -> base.read(tensor, (long) row * into.length, into, into.length));
+  }
+
+  private String name(String tensor) {
+    return headless() ? tensor : base.family().inClass(tensor);
   }
 
   /**
@@ -57,7 +92,7 @@ final class TunedTensors {
     }
     return Stream.concat(
             lora.listed().stream(),
-            trainedWhole().stream()
+            savedWhole().stream()
                 .map(this::merge)
                 .map(tensor -> tensor.named(PEFT + tensor.name())))
         .toList();
@@ -71,7 +106,11 @@ final class TunedTensors {
   }
 
   List<String> modulesToSave() {
-    return trainedWhole().stream().map(this::module).distinct().toList();
+    return savedWhole().stream()
+        .map(this::module)
+        .map(module -> module.startsWith("classifier.") ? "classifier" : module)
+        .distinct()
+        .toList();
   }
 
   private List<Part> adapted() {
@@ -80,12 +119,16 @@ final class TunedTensors {
         .toList();
   }
 
-  private List<Part> trainedWhole() {
-    return parts.stream().filter(part -> trained.find(part.ours()).isPresent()).toList();
+  /** PEFT wants all of a module that is called a classifier, also a layer that stayed frozen. */
+  private List<Part> savedWhole() {
+    return parts.stream()
+        .filter(
+            part -> trained.find(part.ours()).isPresent() || part.theirs().contains("classifier."))
+        .toList();
   }
 
   private String module(Part part) {
-    return base.family().inClass(part.theirs()).replaceFirst("\\.\\w+$", "");
+    return name(part.theirs()).replaceFirst("\\.\\w+$", "");
   }
 
   private static String linear(Part part) {
@@ -105,7 +148,7 @@ final class TunedTensors {
                 ? List.of(part.columns(), config.width())
                 : List.of(part.columns());
     return new ExportTensor(
-        base.family().inClass(part.theirs()),
+        name(part.theirs()),
         shape,
         (row, into) -> {
           if (inBase) {

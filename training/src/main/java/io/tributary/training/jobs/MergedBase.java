@@ -2,15 +2,18 @@ package io.tributary.training.jobs;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.CheckpointImport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** Makes a base model of one of our own models, with all that was trained merged in. */
 public final class MergedBase {
@@ -18,8 +21,18 @@ public final class MergedBase {
 
   /** As {@link BaseImport#of} does of a Hugging Face directory. */
   public static BaseImport of(ModelDirectory ours, String name, List<String> classes) {
+    return of(ours, name, classes, null);
+  }
+
+  /** The same with a kind of head, or null. */
+  public static BaseImport of(
+      ModelDirectory ours, String name, List<String> classes, HeadRules.Kind kind) {
     ModelDescription description = ours.description();
     try (ScratchDirectory scratch = ScratchDirectory.create("base").unforced()) {
+      Optional<ModelDirectory> source = CheckpointImport.sourceOf(ours);
+      if (source.isPresent()) {
+        return BaseImport.of(source.get().description().config().base(), classes, kind);
+      }
       Path merged = scratch.path().resolve("merged");
       ModelExport.plan(
               description,
@@ -27,7 +40,7 @@ public final class MergedBase {
               WeightType.F32,
               ours.path().resolve(ModelDirectory.TOKENIZER_FILE))
           .write(ours.weights(description), merged);
-      return BaseImport.of(merged, name, null, classes);
+      return BaseImport.of(merged, name, null, classes, kind);
     } catch (IOException e) {
       throw UserErrorException.failed(
           "%s cannot be merged into a base model (%s): make room in the temporary directory"

@@ -16,13 +16,15 @@ import java.util.function.UnaryOperator;
  * @param transposed whether linear layers are (out, in), as PyTorch has them
  * @param gain how a norm's gain is called
  * @param shift how a norm's bias is called
+ * @param distilled whether blocks are named as in DistilBERT, which has no token types
  */
 public record BertTensors(
     String prefix,
     UnaryOperator<String> matrixOfBias,
     boolean transposed,
     String gain,
-    String shift) {
+    String shift,
+    boolean distilled) {
   /** Segments that a text may have. */
   public static final int TOKEN_TYPES = 2;
 
@@ -43,12 +45,18 @@ public record BertTensors(
         bias -> bias.substring(0, bias.length() - BIAS.length()) + WEIGHT,
         true,
         old ? ".gamma" : WEIGHT,
-        old ? ".beta" : BIAS);
+        old ? ".beta" : BIAS,
+        false);
   }
 
   /** Files whose matrices have names that say nothing, stored (in, out). */
   public static BertTensors anonymous(UnaryOperator<String> matrixOfBias) {
-    return new BertTensors("", matrixOfBias, false, WEIGHT, BIAS);
+    return new BertTensors("", matrixOfBias, false, WEIGHT, BIAS, false);
+  }
+
+  /** The same by DistilBERT's names. */
+  public BertTensors ofDistilBert() {
+    return new BertTensors(prefix, matrixOfBias, transposed, gain, shift, true);
   }
 
   /** Tells a model's tensors. */
@@ -57,15 +65,21 @@ public record BertTensors(
     String embeddings = prefix + "embeddings.";
     to.matrix(embeddings + "word_embeddings.weight", ModelTensors.TOKEN_EMBEDDING, false);
     to.rows(embeddings + "position_embeddings.weight", ModelTensors.POSITION_EMBEDDING);
-    to.firstRowAdded(
-        embeddings + "token_type_embeddings.weight", ModelTensors.POSITION_EMBEDDING, TOKEN_TYPES);
+    if (!distilled) {
+      to.firstRowAdded(
+          embeddings + "token_type_embeddings.weight",
+          ModelTensors.POSITION_EMBEDDING,
+          TOKEN_TYPES);
+    }
     norm(to, embeddings + "LayerNorm", ModelTensors.EMBEDDING_NORM);
     for (int layer = 0; layer < model.layers(); layer++) {
-      String from = prefix + "encoder.layer." + layer + ".";
+      String from = prefix + (distilled ? "transformer.layer." : "encoder.layer.") + layer + ".";
       BlockTensors names = ModelTensors.layer(layer);
-      List<String> parts = List.of("query", "key", "value");
+      List<String> parts =
+          distilled ? List.of("q_lin", "k_lin", "v_lin") : List.of("query", "key", "value");
       for (int part = 0; part < parts.size(); part++) {
-        String bias = from + "attention.self." + parts.get(part) + BIAS;
+        String bias =
+            from + (distilled ? "attention." : "attention.self.") + parts.get(part) + BIAS;
         to.vector(bias, ModelTensors.bias(names.attentionInput()), part * width, width);
         to.matrix(
             matrixOfBias.apply(bias),
@@ -74,11 +88,20 @@ public record BertTensors(
             width,
             transposed);
       }
-      linear(to, from + "attention.output.dense", names.attentionOutput());
-      norm(to, from + "attention.output.LayerNorm", names.attentionNorm());
-      linear(to, from + "intermediate.dense", names.feedForwardInput());
-      linear(to, from + "output.dense", names.feedForwardOutput());
-      norm(to, from + "output.LayerNorm", names.feedForwardNorm());
+      linear(
+          to,
+          from + (distilled ? "attention.out_lin" : "attention.output.dense"),
+          names.attentionOutput());
+      norm(
+          to,
+          from + (distilled ? "sa_layer_norm" : "attention.output.LayerNorm"),
+          names.attentionNorm());
+      linear(to, from + (distilled ? "ffn.lin1" : "intermediate.dense"), names.feedForwardInput());
+      linear(to, from + (distilled ? "ffn.lin2" : "output.dense"), names.feedForwardOutput());
+      norm(
+          to,
+          from + (distilled ? "output_layer_norm" : "output.LayerNorm"),
+          names.feedForwardNorm());
     }
   }
 

@@ -26,7 +26,7 @@ public final class LlamaTensors {
   /** Tells a model's tensors. */
   public static void describe(TransformerConfig model, TensorMapping to) {
     to.matrix("model.embed_tokens.weight", ModelTensors.TOKEN_EMBEDDING, false);
-    int queries = model.width();
+    int queries = model.attentionWidth();
     int shared = model.keyValueHeads() * model.headWidth();
     int inner = model.feedForwardWidth();
     for (int layer = 0; layer < model.layers(); layer++) {
@@ -37,6 +37,16 @@ public final class LlamaTensors {
       to.matrix(from + "self_attn.q_proj.weight", input, 0, queries, true);
       to.matrix(from + "self_attn.k_proj.weight", input, queries, shared, true);
       to.matrix(from + "self_attn.v_proj.weight", input, queries + shared, shared, true);
+      if (model.variant().inputBias()) {
+        String bias = ModelTensors.bias(names.attentionInput());
+        to.vector(from + "self_attn.q_proj.bias", bias, 0, queries);
+        to.vector(from + "self_attn.k_proj.bias", bias, queries, shared);
+        to.vector(from + "self_attn.v_proj.bias", bias, queries + shared, shared);
+      }
+      if (model.variant().queryKeyNorm()) {
+        to.vector(from + "self_attn.q_norm.weight", ModelTensors.gain(names.queryNorm()));
+        to.vector(from + "self_attn.k_norm.weight", ModelTensors.gain(names.keyNorm()));
+      }
       to.matrix(
           from + "self_attn.o_proj.weight", ModelTensors.weight(names.attentionOutput()), true);
       to.vector(

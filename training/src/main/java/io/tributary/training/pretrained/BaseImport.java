@@ -1,12 +1,10 @@
 package io.tributary.training.pretrained;
 
-import io.tributary.common.config.Checks;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
-import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
@@ -15,7 +13,6 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * maths library nor the native tokenizer is needed for that.
  *
  * @param model with its base, its head and all its positions
- * @param classes of that head; null for a language model
+ * @param classes of that head; null for a language model and for a number
  */
 public record BaseImport(TransformerConfig model, List<String> classes) {
   private static final int PIECE = 1 << 16;
@@ -41,10 +38,10 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
    */
   public static void requireSupported(Path directory) {
     HuggingFaceConfig config = HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG));
-    if (Checkpoint.family(config) == Checkpoint.Family.LLAMA) {
+    if (Checkpoint.family(config).likeLlama()) {
       var unusedChecked =
-          PretrainedImport.configuration(
-              config.path(), new LlamaKind(config), TextModelConfig.BYTES, ImportOptions.DEFAULTS);
+          PretrainedImport.checked(
+              config.path(), () -> new LlamaKind(config).parts(ImportOptions.DEFAULTS));
     }
   }
 
@@ -55,28 +52,22 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
    *     head is new
    */
   public static BaseImport of(Path directory, String name, String revision, List<String> wanted) {
+    return of(directory, name, revision, wanted, null);
+  }
+
+  /**
+   * The same with a kind of head; null takes the model's own, or for other classes a classifier.
+   */
+  public static BaseImport of(
+      Path directory, String name, String revision, List<String> wanted, HeadRules.Kind kind) {
     SourceFiles files = SourceFiles.in(directory);
     try (Checkpoint checkpoint = new Checkpoint(files)) {
-      List<String> own = checkpoint.classes();
-      List<String> classes = wanted != null || own.isEmpty() ? wanted : own;
-      if (classes != null) {
-        Checks.range("the number of data.classes", classes.size(), 2, HeadRules.MAX_CLASSES);
-        if (!own.equals(classes) && new HashSet<>(own).equals(new HashSet<>(classes))) {
-          throw UserErrorException.usage(
-              "data.classes is %s but the trained head of %s answers %s: state that order, or leave data.classes out"
-                  .formatted(classes, name, own));
-        }
-      }
+      TaskHead head = checkpoint.heads().chosen(kind, wanted);
       Packed packed = PACKED.computeIfAbsent(files.fingerprint(), any -> measure(files));
-      BaseModel base =
-          new BaseModel(
-              name,
-              revision,
-              packed.digest(),
-              packed.bytes(),
-              checkpoint.hasPooler(),
-              own.equals(classes));
-      TransformerConfig model = checkpoint.model(base, classes == null ? null : classes.size());
+      TransformerConfig model =
+          checkpoint.model(
+              new BaseModel(name, revision, packed.digest(), packed.bytes(), false, false), head);
+      BaseModel base = model.base();
       List<Checkpoint.Part> parts = checkpoint.parts(model);
       if (packed.tokens() > model.vocabularySize()) {
         throw Malformed.unsupported(
@@ -90,9 +81,24 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
             .forEach(part -> requireFinite(checkpoint, part.theirs()));
         keep(files, base);
       }
-      return new BaseImport(model, classes);
+      return new BaseImport(model, head.classes());
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(name + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** The same of a base model that is packed already. */
+  public static BaseImport of(BaseModel packed, List<String> wanted, HeadRules.Kind kind)
+      throws IOException {
+    try (Checkpoint checkpoint = Checkpoint.of(packed)) {
+      TaskHead head = checkpoint.heads().chosen(kind, wanted);
+      if (!BaseFiles.holds(packed.in(BaseFiles.cache()), packed)) {
+        DurableFiles.createOwnerOnlyDirectories(BaseFiles.cache());
+        BaseFiles.place(BaseFiles.locate(packed), BaseFiles.cache());
+      }
+      return new BaseImport(checkpoint.model(packed, head), head.classes());
+    } catch (IllegalArgumentException e) {
+      throw UserErrorException.usage(packed + ": " + e.getMessage(), e);
     }
   }
 

@@ -1,11 +1,12 @@
 package io.tributary.training.pretrained;
 
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.NormRules;
 import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.TuningRules;
 import io.tributary.training.mapping.BertTensors;
 import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.PretrainedImport.Kind;
@@ -17,8 +18,7 @@ import java.util.Optional;
  * BERT (Devlin et al., 2019): learned positions, a norm after the embeddings and after each
  * sublayer. {@link BertTensors} says which tensor goes where.
  *
- * <p>What BERT has between its last layer and a head (a pooler, the masked model's transform and
- * bias) has no counterpart here and is left out; the import says so.
+ * <p>RoBERTa, XLM-R and DistilBERT have the same blocks. Their heads are {@link StoredHeads}.
  */
 final class BertKind implements Kind {
   private static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
@@ -51,21 +51,27 @@ final class BertKind implements Kind {
 
   private final Sizes sizes;
   private final BertTensors tensors;
+  private final BaseVariant variant;
 
-  private BertKind(Sizes sizes, BertTensors tensors) {
+  private BertKind(Sizes sizes, BertTensors tensors, BaseVariant variant) {
+    this.variant = variant;
     this.sizes = sizes;
     this.tensors = tensors;
   }
 
-  /** From {@code config.json} of kind {@code bert}. */
-  static Kind of(HuggingFaceConfig config, TensorFile file) {
+  /** From {@code config.json} of an encoder. */
+  static Kind of(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
     config.choice("position_embedding_type", "absolute", Map.of("absolute", true));
     config.requireOff("is_decoder", "a decoder of BERT's kind");
     config.requireOff("add_cross_attention", "cross-attention in BERT");
     config.requireAbsent("embedding_size", "an embedding of another width");
-    String prefix =
-        file.tensors().containsKey("bert.embeddings.word_embeddings.weight") ? "bert." : "";
+    String prefix = family.prefixIn(file);
     boolean old = file.tensors().containsKey(prefix + "embeddings.LayerNorm.gamma");
+    if (family == Checkpoint.Family.DISTILBERT) {
+      return distilled(config, BertTensors.named(prefix, old).ofDistilBert());
+    }
+    Integer padding =
+        family == Checkpoint.Family.BERT ? null : (int) config.number("pad_token_id", 1);
     return new BertKind(
         new Sizes(
             config.size("vocab_size"),
@@ -76,7 +82,8 @@ final class BertKind implements Kind {
             config.size("max_position_embeddings"),
             config.number("layer_norm_eps", 1e-12),
             config.choice("hidden_act", "gelu", ACTIVATIONS)),
-        BertTensors.named(prefix, old));
+        BertTensors.named(prefix, old),
+        new BaseVariant(false, false, null, null, padding, false));
   }
 
   /**
@@ -130,11 +137,32 @@ final class BertKind implements Kind {
                         () ->
                             Malformed.unsupported(
                                 file.path(),
-                                "no matrix product goes with " + Malformed.shown(bias)))));
+                                "no matrix product goes with " + Malformed.shown(bias)))),
+        BaseVariant.PLAIN);
+  }
+
+  private static Kind distilled(HuggingFaceConfig config, BertTensors tensors) {
+    return new BertKind(
+        new Sizes(
+            config.size("vocab_size"),
+            config.size("dim"),
+            config.size("n_layers"),
+            config.size("n_heads"),
+            config.size("hidden_dim"),
+            config.size("max_position_embeddings"),
+            1e-12,
+            config.choice("activation", "gelu", ACTIVATIONS)),
+        tensors,
+        new BaseVariant(false, false, null, null, null, true));
   }
 
   @Override
-  public TransformerConfig config(ImportOptions options, String tokenizer) {
+  public BaseVariant variant() {
+    return variant;
+  }
+
+  @Override
+  public TransformerBuilder parts(ImportOptions options) {
     HeadRules masked = HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true);
     return new TransformerConfig(
             sizes.vocabularySize(),
@@ -147,10 +175,7 @@ final class BertKind implements Kind {
         .stack(Stack.ENCODER)
         .norm(new NormRules(NormRules.Kind.LAYER_NORM, NormRules.Place.AFTER, sizes.epsilon()))
         .feedForward(FeedForwardRules.of(sizes.activation()))
-        .head(options.headOr(masked))
-        .tuning(options.freezeEmbeddings() ? TuningRules.frozenEmbeddings() : TuningRules.FULL)
-        .tokenizer(tokenizer)
-        .build();
+        .head(options.headOr(masked));
   }
 
   @Override

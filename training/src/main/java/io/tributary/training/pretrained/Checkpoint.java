@@ -1,16 +1,23 @@
 package io.tributary.training.pretrained;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.HeadRules;
-import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.training.tokens.TokenizerFile;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -20,33 +27,61 @@ import java.util.stream.Stream;
 public final class Checkpoint implements AutoCloseable {
   /** The families, with the names that transformers gives their parts. */
   public enum Family {
-    BERT("bert.", "classifier", "BertForSequenceClassification", "BertForMaskedLM"),
-    GPT2("transformer.", "score", "GPT2ForSequenceClassification", "GPT2LMHeadModel"),
-    LLAMA("model.", "score", "LlamaForSequenceClassification", "LlamaForCausalLM");
+    BERT("bert.", "Bert"),
+    GPT2("transformer.", "GPT2"),
+    LLAMA("model.", "Llama"),
+    QWEN2("model.", "Qwen2"),
+    QWEN3("model.", "Qwen3"),
+    DISTILBERT("distilbert.", "DistilBert"),
+    ROBERTA("roberta.", "Roberta"),
+    XLM_ROBERTA("roberta.", "XLMRoberta");
+
+    private static final Pattern OF_A_HEAD =
+        Pattern.compile("classifier|pre_classifier|score|lm_head|cls\\.|vocab_");
 
     private final String prefix;
-    private final String classifier;
-    private final String classifierClass;
-    private final String languageModelClass;
+    private final String className;
 
-    Family(String prefix, String classifier, String classifierClass, String languageModelClass) {
+    Family(String prefix, String className) {
       this.prefix = prefix;
-      this.classifier = classifier;
-      this.classifierClass = classifierClass;
-      this.languageModelClass = languageModelClass;
+      this.className = className;
+    }
+
+    /** Its {@code model_type}. */
+    public String modelType() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    boolean encoder() {
+      return this != GPT2 && !likeLlama();
+    }
+
+    boolean likeLlama() {
+      return this == LLAMA || this == QWEN2 || this == QWEN3;
     }
 
     /** The class of transformers with this head. */
     public String architecture(HeadRules head) {
-      return head.languageModel() ? languageModelClass : classifierClass;
+      return className
+          + switch (head.kind()) {
+            case CAUSAL_LM -> this == GPT2 ? "LMHeadModel" : "ForCausalLM";
+            case MASKED_LM -> "ForMaskedLM";
+            case TOKEN_CLASSIFICATION -> "ForTokenClassification";
+            case CLASSIFICATION, MULTI_LABEL, REGRESSION -> "ForSequenceClassification";
+          };
     }
 
     /** The name of a checkpoint's tensor in that class. */
     public String inClass(String tensor) {
       String name = tensor.replaceFirst("\\.gamma$", ".weight").replaceFirst("\\.beta$", ".bias");
-      return Stream.of(prefix, classifier + ".", "lm_head.").anyMatch(name::startsWith)
-          ? name
-          : prefix + name;
+      return name.startsWith(prefix) || OF_A_HEAD.matcher(name).lookingAt() ? name : prefix + name;
+    }
+
+    /** Where the backbone's names begin; a model that was saved without a head has no prefix. */
+    String prefixIn(TensorFile file) {
+      return file.tensors().keySet().stream().anyMatch(name -> name.startsWith(prefix))
+          ? prefix
+          : "";
     }
   }
 
@@ -63,17 +98,25 @@ public final class Checkpoint implements AutoCloseable {
   /** One tensor of the checkpoint, and the columns of ours that it fills. */
   public record Part(String theirs, String ours, int firstColumn, int columns, Form form) {}
 
+  private static final Map<String, Family> FAMILIES =
+      Stream.of(Family.values()).collect(Collectors.toMap(Family::modelType, family -> family));
+
+  /** Until a job chooses. Not full: the weights of a large model fit no flat vector. */
+  private static final TuningRules UNTUNED = TuningRules.lora(8, 16, "attention.input");
+
   private final SourceFiles files;
   private final HuggingFaceConfig config;
   private final Family family;
   private final TensorFile tensors;
   private final PretrainedImport.Kind kind;
+  private final StoredHeads heads;
 
   Checkpoint(SourceFiles files) {
     this.files = files;
     this.config = files.json(SourceFiles.CONFIG);
     this.family = family(config);
     this.tensors = files.tensors();
+    this.heads = new StoredHeads(config, tensors, family);
     try {
       this.kind = PretrainedImport.kind(config, tensors);
     } catch (RuntimeException e) {
@@ -87,9 +130,23 @@ public final class Checkpoint implements AutoCloseable {
     return new Checkpoint(SourceFiles.packedIn(BaseFiles.locate(base)));
   }
 
+  /** Whether the {@code config.json} of a directory names one of the families. */
+  public static boolean isNative(Path directory) {
+    return FAMILIES.containsKey(
+        HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)).text("model_type"));
+  }
+
   static Family family(HuggingFaceConfig config) {
-    return config.choice(
-        "model_type", "", Map.of("bert", Family.BERT, "gpt2", Family.GPT2, "llama", Family.LLAMA));
+    return config.choice("model_type", "", FAMILIES);
+  }
+
+  StoredHeads heads() {
+    return heads;
+  }
+
+  /** Whether a model without a base can have its blocks. */
+  boolean isPlain() {
+    return kind.variant().equals(BaseVariant.PLAIN);
   }
 
   /** Its family. */
@@ -101,39 +158,47 @@ public final class Checkpoint implements AutoCloseable {
   public int positions() {
     return Math.min(
         TransformerConfig.MAX_SIZE,
-        config.size(family == Family.GPT2 ? "n_positions" : "max_position_embeddings"));
+        config.size(family == Family.GPT2 ? "n_positions" : "max_position_embeddings")
+            - kind.variant().firstPosition());
   }
 
-  /**
-   * The model with all its positions: a classifier of so many classes, or with null a language
-   * model.
-   */
-  TransformerConfig model(BaseModel base, Integer classes) {
-    TransformerConfig plain =
-        PretrainedImport.configuration(
-            config.path(),
-            kind,
-            TokenizerFile.digest(files.read(SourceFiles.TOKENIZER)),
-            new ImportOptions(null, null, null, positions(), false, 0));
-    if (classes == null && family == Family.BERT) {
+  /** The model with a head and all its positions, over the file that {@code packed} names. */
+  TransformerConfig model(BaseModel packed, TaskHead head) {
+    BaseModel base = Kinds.with(packed, "variant", isPlain() ? null : kind.variant());
+    base = Kinds.with(base, "pooler", heads.hasPooler());
+    base = Kinds.with(base, "classifier", heads.holds(head));
+    TransformerConfig model = model(base, head.kind(), head.logits());
+    UnknownKeys.refuse(config);
+    return model;
+  }
+
+  private TransformerConfig model(BaseModel base, HeadRules.Kind head, Integer logits) {
+    if (head.languageModel() && family.encoder() != (head == HeadRules.Kind.MASKED_LM)) {
       throw UserErrorException.usage(
-          base
-              + " is an encoder, which is fine-tuned as a classifier: state data.classes, or let `tributary job new` draft the job from labelled texts");
+          "%s is %s, which has no head %s: choose another model"
+              .formatted(base, family.encoder() ? "an encoder" : "a decoder", head));
     }
-    return plain
-        .edit()
-        .base(base)
-        .head(
-            classes == null
-                ? plain.head()
-                : HeadRules.classification(classes, HeadRules.Pooling.FAMILY))
-        .build();
+    return PretrainedImport.checked(
+        config.path(),
+        () -> {
+          TransformerBuilder model =
+              kind.parts(new ImportOptions(null, null, null, positions(), false, 0));
+          if (head != HeadRules.Kind.CAUSAL_LM) {
+            model.head(head.languageModel() ? heads.masked() : HeadRules.ofFamily(head, logits));
+          }
+          return model
+              .base(base)
+              .tuning(UNTUNED)
+              .tokenizer(TokenizerFile.digest(files.read(SourceFiles.TOKENIZER)))
+              .build();
+        });
   }
 
   /** The same for a job's model, which may differ from it in tuning and a shorter context only. */
   public TransformerConfig whole(TransformerConfig tuned) {
-    TransformerConfig whole = model(tuned.base(), tuned.head().classes());
-    if (tuned.contextLength() > whole.contextLength()
+    TransformerConfig whole = model(tuned.base(), tuned.head().kind(), tuned.head().classes());
+    if (!tuned.variant().equals(kind.variant())
+        || tuned.contextLength() > whole.contextLength()
         || !tuned
             .edit()
             .contextLength(whole.contextLength())
@@ -148,40 +213,37 @@ public final class Checkpoint implements AutoCloseable {
   }
 
   /**
-   * The classes of its trained head; none unless {@code architectures} says that it picks one class
-   * for a text.
-   */
-  List<String> classes() {
-    List<Long> shape = tensors.shape(family.classifier + ".weight").orElse(List.of());
-    if (shape.size() != 2
-        || shape.get(0) < 2
-        || shape.get(0) > HeadRules.MAX_CLASSES
-        || !config.keys().path("architectures").path(0).asText().equals(family.classifierClass)
-        || !List.of("", "single_label_classification")
-            .contains(config.has("problem_type") ? config.text("problem_type") : "")) {
-      return List.of();
-    }
-    return ClassNames.of(config, Math.toIntExact(shape.get(0)));
-  }
-
-  boolean hasPooler() {
-    return tensors.shape(pooler() + ".weight").isPresent();
-  }
-
-  private String pooler() {
-    return (tensors.shape("pooler.dense.weight").isPresent() ? "" : family.prefix) + "pooler.dense";
-  }
-
-  /**
    * All tensors of a {@link #whole} model, also those of a new head. The shapes of the others are
    * checked.
    */
   public List<Part> parts(TransformerConfig whole) {
+    return list(whole).parts();
+  }
+
+  /** Its tensors that a {@link #whole} model does not compute with, such as another head's. */
+  public List<String> unused(TransformerConfig whole) {
+    return list(whole).unused();
+  }
+
+  private PartList list(TransformerConfig whole) {
     PartList list = new PartList(whole, tensors);
     kind.fill(list, whole);
-    list.linearIfThere(pooler(), ModelTensors.POOLER);
-    list.linearIfThere(family.classifier, ModelTensors.CLASSIFIER);
-    return list.parts();
+    heads.describe(whole, list);
+    return list;
+  }
+
+  /** What BERT adds to the second text of a pair, beyond what it adds to the first; else zeros. */
+  public float[] secondType(int width) {
+    String types = family.prefixIn(tensors) + "embeddings.token_type_embeddings.weight";
+    float[] rows = new float[2 * width];
+    if (family == Family.BERT && shape(types).get(0) > 1) {
+      read(types, 0, rows, rows.length);
+    }
+    float[] difference = new float[width];
+    for (int i = 0; i < width; i++) {
+      difference[i] = rows[width + i] - rows[i];
+    }
+    return difference;
   }
 
   /** The shape of a tensor as it is stored. */

@@ -47,7 +47,7 @@ public final class ClassNames {
     return Optional.of(names);
   }
 
-  private static String placeholder(int id) {
+  static String placeholder(int id) {
     return "LABEL_" + id;
   }
 }

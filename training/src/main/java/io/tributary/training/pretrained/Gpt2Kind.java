@@ -3,8 +3,8 @@ package io.tributary.training.pretrained;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.NormRules;
+import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.TuningRules;
 import io.tributary.training.mapping.Gpt2Tensors;
 import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.PretrainedImport.Kind;
@@ -38,7 +38,7 @@ final class Gpt2Kind implements Kind {
   }
 
   @Override
-  public TransformerConfig config(ImportOptions options, String tokenizer) {
+  public TransformerBuilder parts(ImportOptions options) {
     int width = config.size("n_embd");
     int positions = config.size("n_positions");
     return new TransformerConfig(
@@ -56,10 +56,7 @@ final class Gpt2Kind implements Kind {
                 config.number("layer_norm_epsilon", 1e-5)))
         .feedForward(
             FeedForwardRules.of(config.choice("activation_function", "gelu_new", ACTIVATIONS)))
-        .head(options.headOr(HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)))
-        .tuning(options.freezeEmbeddings() ? TuningRules.frozenEmbeddings() : TuningRules.FULL)
-        .tokenizer(tokenizer)
-        .build();
+        .head(options.headOr(HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)));
   }
 
   @Override

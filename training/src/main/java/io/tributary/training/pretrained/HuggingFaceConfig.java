@@ -12,7 +12,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The {@code config.json} of a Hugging Face model, asked key by key. A value that decides what the
@@ -37,6 +39,7 @@ final class HuggingFaceConfig {
 
   private final Path path;
   private final JsonNode root;
+  private final Set<String> read = new HashSet<>();
 
   private HuggingFaceConfig(Path path, JsonNode root) {
     this.path = path;
@@ -81,12 +84,19 @@ final class HuggingFaceConfig {
     return (ObjectNode) root;
   }
 
+  /** Whether anybody has asked for a key. */
+  boolean wasRead(String key) {
+    return read.contains(key);
+  }
+
   boolean has(String key) {
+    read.add(key);
     return root.hasNonNull(key);
   }
 
   /** A size that must be there. */
   int size(String key) {
+    read.add(key);
     JsonNode value = root.path(key);
     if (!value.isIntegralNumber() || !value.canConvertToInt() || value.asInt() < 1) {
       throw refused(key, "a whole number of at least 1 is needed");
@@ -101,6 +111,7 @@ final class HuggingFaceConfig {
 
   /** A number, or another where it is absent. */
   double number(String key, double otherwise) {
+    read.add(key);
     return number(root, "", key, otherwise);
   }
 
@@ -154,13 +165,6 @@ final class HuggingFaceConfig {
     }
   }
 
-  /** A number that must be another where both are stated. */
-  void requireEqual(String key, int expected, String part) {
-    if (has(key) && size(key) != expected) {
-      throw refused(key, part + " is not supported: " + expected + " is");
-    }
-  }
-
   /** A group of keys, empty if it is absent. */
   Group group(String key) {
     if (has(key) && !root.get(key).isObject()) {
@@ -197,7 +201,7 @@ final class HuggingFaceConfig {
   private RuntimeException refused(String key, JsonNode value, String why) {
     return Malformed.unsupported(
         path,
-        key
+        Malformed.shown(key)
             + (value.isMissingNode() || value.isNull()
                 ? " is missing"
                 : " is " + Malformed.shown(value.isValueNode() ? value.asText() : value.toString()))

@@ -1,12 +1,12 @@
 package io.tributary.training.pretrained;
 
 import io.tributary.common.model.AttentionRules;
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.NormRules;
-import io.tributary.common.model.PositionRules;
+import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.TuningRules;
 import io.tributary.training.mapping.LlamaTensors;
 import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.PretrainedImport.Kind;
@@ -14,43 +14,76 @@ import java.util.Map;
 
 /**
  * Llama (Touvron et al., 2023) and what is built like it: RMSNorm, rotary positions, keys and
- * values shared by groups of heads, SwiGLU, no biases. {@link LlamaTensors} says which tensor goes
- * where.
+ * values shared by groups of heads, SwiGLU, no biases. Qwen2 has biases on queries, keys and
+ * values, and Qwen3 a norm on queries and keys. {@link LlamaTensors} says which tensor goes where.
  */
 final class LlamaKind implements Kind {
   private final HuggingFaceConfig config;
   private final boolean tied;
+  private final RotaryKeys rotary;
+  private final BaseVariant variant;
 
   LlamaKind(HuggingFaceConfig config) {
     this.config = config;
     this.tied = config.flag("tie_word_embeddings", false);
     config.choice("hidden_act", "silu", Map.of("silu", true));
-    config.requireOff("attention_bias", "attention with biases in Llama");
+    config.requireOff("attention_bias", "attention with biases on its output");
     config.requireOff("mlp_bias", "a feed-forward with biases in Llama");
-    config.requireAbsent("sliding_window", "a sliding window in Llama");
     config.requireAbsent("quantization_config", "a quantized model");
-    config.requireEqual(
-        "head_dim",
-        config.size("hidden_size") / config.size("num_attention_heads"),
-        "a head width other than hidden_size ÷ num_attention_heads");
-    if (config.number("partial_rotary_factor", 1) != 1) {
-      throw config.refused("partial_rotary_factor", "heads turned in part are not supported");
+    if (!config.flag("token_classification_bias", true)) {
+      throw config.refused("token_classification_bias", "a tagger without a bias is not supported");
+    }
+    Checkpoint.Family family = Checkpoint.family(config);
+    requireFullAttention(config, family);
+    this.rotary = RotaryKeys.of(config);
+    int width = config.size("hidden_size");
+    int heads = config.size("num_attention_heads");
+    int headWidth =
+        config.size("head_dim", family == Checkpoint.Family.QWEN3 ? 128 : width / heads);
+    this.variant =
+        new BaseVariant(
+            family == Checkpoint.Family.QWEN2,
+            family == Checkpoint.Family.QWEN3,
+            (long) headWidth * heads == width ? null : headWidth,
+            rotary.bands(),
+            null,
+            false);
+  }
+
+  /** Qwen states a window that it does not use. */
+  private static void requireFullAttention(HuggingFaceConfig config, Checkpoint.Family family) {
+    config.requireOff("use_sliding_window", "a sliding window");
+    if (config.has("sliding_window") && family == Checkpoint.Family.LLAMA) {
+      throw config.refused("sliding_window", "a sliding window in Llama is not supported");
+    }
+    if (config.has("layer_types")
+        && !config
+            .keys()
+            .get("layer_types")
+            .valueStream()
+            .allMatch(type -> type.asText().equals("full_attention"))) {
+      throw config.refused("layer_types", "supported is full_attention");
     }
   }
 
   @Override
-  public TransformerConfig config(ImportOptions options, String tokenizer) {
+  public BaseVariant variant() {
+    return variant;
+  }
+
+  @Override
+  public TransformerBuilder parts(ImportOptions options) {
     int positions = config.size("max_position_embeddings");
     int heads = config.size("num_attention_heads");
-    return new TransformerConfig(
-            config.size("vocab_size"),
-            config.size("hidden_size"),
-            config.size("num_hidden_layers"),
-            heads,
-            config.size("intermediate_size"),
-            options.contextOf(positions))
+    // The sizes are checked when it is built: with a base, they have other bounds.
+    return new TransformerConfig(2, 1, 1, 1, 1, options.contextOf(positions))
         .edit()
-        .position(rotary())
+        .vocabularySize(config.size("vocab_size"))
+        .width(config.size("hidden_size"))
+        .layers(config.size("num_hidden_layers"))
+        .heads(heads)
+        .feedForwardWidth(config.size("intermediate_size"))
+        .position(rotary.position())
         .attention(attention(heads, config.size("num_key_value_heads", heads)))
         .norm(
             new NormRules(
@@ -59,10 +92,7 @@ final class LlamaKind implements Kind {
                 config.number("rms_norm_eps", 1e-6)))
         .feedForward(FeedForwardRules.of(FeedForwardRules.Kind.SWIGLU))
         .head(options.headOr(HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)))
-        .biases(false)
-        .tuning(options.freezeEmbeddings() ? TuningRules.frozenEmbeddings() : TuningRules.FULL)
-        .tokenizer(tokenizer)
-        .build();
+        .biases(false);
   }
 
   private static AttentionRules attention(int heads, int keyValueHeads) {
@@ -72,20 +102,6 @@ final class LlamaKind implements Kind {
     return keyValueHeads == 1
         ? AttentionRules.of(AttentionRules.Kind.MULTI_QUERY)
         : AttentionRules.grouped(keyValueHeads);
-  }
-
-  /** {@code rope_theta} and {@code rope_scaling}, or, since 2025, {@code rope_parameters}. */
-  private PositionRules rotary() {
-    boolean recent = config.has("rope_parameters");
-    HuggingFaceConfig.Group rope = config.group(recent ? "rope_parameters" : "rope_scaling");
-    double base = rope.number("rope_theta", config.number("rope_theta", 10_000));
-    String key = rope.node().hasNonNull("rope_type") ? "rope_type" : "type";
-    return switch (rope.text(key, "default")) {
-      case "default" -> PositionRules.rotary(base, PositionRules.Scaling.NONE, null);
-      case "linear" ->
-          PositionRules.rotary(base, PositionRules.Scaling.LINEAR, rope.number("factor", 1));
-      default -> throw rope.refused(key, "supported are default and linear");
-    };
   }
 
   @Override

@@ -7,7 +7,10 @@ import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.Checkpoint.Form;
 import io.tributary.training.pretrained.Checkpoint.Part;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /** Writes down what a family's table says, and holds it against the shapes in a checkpoint. */
 final class PartList implements TensorMapping {
@@ -15,11 +18,31 @@ final class PartList implements TensorMapping {
   private final Layout layout;
   private final TensorFile file;
   private final List<Part> parts = new ArrayList<>();
+  private final Set<String> ignored = new HashSet<>();
 
   PartList(TransformerConfig model, TensorFile file) {
     this.model = model;
     this.layout = model.wholeLayout();
     this.file = file;
+  }
+
+  /** The file's weights that have no place in the model, and are no copy, mask or index. */
+  List<String> unused() {
+    return file.tensors().entrySet().stream()
+        .filter(tensor -> tensor.getValue().type().readable())
+        .filter(tensor -> List.of(1, 2).contains(tensor.getValue().shape().size()))
+        .map(Map.Entry::getKey)
+        .filter(name -> !ignored.contains(name))
+        .filter(
+            name ->
+                parts.stream()
+                    .noneMatch(part -> part.theirs().equals(name) && model.isInBase(part.ours())))
+        .toList();
+  }
+
+  @Override
+  public void ignore(String theirs) {
+    ignored.add(theirs);
   }
 
   List<Part> parts() {

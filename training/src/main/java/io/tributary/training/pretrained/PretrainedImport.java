@@ -2,10 +2,13 @@ package io.tributary.training.pretrained;
 
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
@@ -97,6 +100,11 @@ public final class PretrainedImport {
     SourceFiles files = SourceFiles.in(from);
     try (TensorFile file = files.tensors()) {
       Kind kind = kind(config, file);
+      if (!kind.variant().equals(BaseVariant.PLAIN)) {
+        throw config.refused(
+            kind.variant().headWidth() == null ? "model_type" : "head_dim",
+            "only a base model has this checkpoint's blocks: use model.from, or CheckpointImport");
+      }
       Optional<ClassifierFiles> classifier =
           options.head() == null ? ClassifierFiles.in(from) : Optional.empty();
       PretrainedModel model =
@@ -109,6 +117,7 @@ public final class PretrainedImport {
               name,
               classifier.map(found -> found.in(options)).orElse(options),
               classifier);
+      UnknownKeys.refuse(config);
       HeadRules head = model.config().head();
       boolean generates =
           head.kind() == HeadRules.Kind.CAUSAL_LM
@@ -120,16 +129,20 @@ public final class PretrainedImport {
   }
 
   static Kind kind(HuggingFaceConfig config, TensorFile file) {
-    TiedHead.settle(config, file);
-    return config
-        .choice(
-            "model_type",
-            "",
-            Map.<String, Supplier<Kind>>of(
-                "bert", () -> BertKind.of(config, file),
-                "gpt2", () -> new Gpt2Kind(config, file),
-                "llama", () -> new LlamaKind(config)))
-        .get();
+    Checkpoint.Family family = Checkpoint.family(config);
+    if (family.likeLlama() && family.prefixIn(file).isEmpty()) {
+      List.copyOf(file.tensors().keySet()).forEach(name -> file.rename(name, family.inClass(name)));
+    }
+    TiedHead.settle(config, file, family);
+    if (config.flag("is_causal", !family.encoder()) == family.encoder()) {
+      throw config.refused("is_causal", "encoders see both ways here, and decoders only back");
+    }
+    return checked(
+        config.path(),
+        () ->
+            family.encoder()
+                ? BertKind.of(config, file, family)
+                : family.likeLlama() ? new LlamaKind(config) : new Gpt2Kind(config, file));
   }
 
   private static PretrainedModel assemble(
@@ -185,10 +198,17 @@ public final class PretrainedImport {
         : Set.of();
   }
 
-  static TransformerConfig configuration(
+  private static TransformerConfig configuration(
       Path described, Kind kind, String digest, ImportOptions options) {
+    TuningRules tuning =
+        options.freezeEmbeddings() ? TuningRules.frozenEmbeddings() : TuningRules.FULL;
+    return checked(described, () -> kind.parts(options).tuning(tuning).tokenizer(digest).build());
+  }
+
+  /** Blames a value that is out of bounds on the file that states it. */
+  static <T> T checked(Path described, Supplier<T> reading) {
     try {
-      return kind.config(options, digest);
+      return reading.get();
     } catch (IllegalArgumentException e) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, described + ": " + e.getMessage(), e);
@@ -210,12 +230,16 @@ public final class PretrainedImport {
     /**
      * The parts.
      *
-     * @param tokenizer its digest
      * @throws io.tributary.common.config.UserErrorException naming the first part that we do not
      *     have
      * @throws IllegalArgumentException when what was asked for does not fit
      */
-    TransformerConfig config(ImportOptions options, String tokenizer);
+    TransformerBuilder parts(ImportOptions options);
+
+    /** What only a base model can have. */
+    default BaseVariant variant() {
+      return BaseVariant.PLAIN;
+    }
 
     /** Tells the place of every tensor of the file. */
     void fill(TensorMapping to, TransformerConfig config);

@@ -57,7 +57,9 @@ final class SourceFiles {
           "modules.json",
           "sentence_bert_config.json",
           "config_sentence_transformers.json",
-          "1_Pooling/config.json");
+          "1_Pooling/config.json",
+          "2_Dense/config.json",
+          "2_Dense/model.safetensors");
   private static final Pattern SHARD = Pattern.compile("\\w[\\w.-]{0,200}\\.safetensors");
   private static final byte[] MAGIC = "TRIBUTARY BASE 1\n".getBytes(StandardCharsets.US_ASCII);
   private static final int MAX_FILES = 512;

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 
 /**
  * Writes the {@code tokenizer.json} of a model that has only BERT's {@code vocab.txt}, or GPT-2's
- * {@code vocab.json} and {@code merges.txt}.
+ * or RoBERTa's {@code vocab.json} and {@code merges.txt}.
  */
 final class VocabularyTokenizer {
   private final SourceFiles files;
@@ -42,7 +42,7 @@ final class VocabularyTokenizer {
   }
 
   private void wordPieces() {
-    requireClass("BertTokenizer");
+    requireClass("bert", "distilbert");
     if (!settings.flag("do_basic_tokenize", true)) {
       throw settings.refused("do_basic_tokenize", "such a tokenizer needs its tokenizer.json");
     }
@@ -84,7 +84,7 @@ final class VocabularyTokenizer {
   }
 
   private void bytePairs() {
-    requireClass("GPT2Tokenizer");
+    requireClass("gpt2", "roberta");
     settings.requireOff("add_bos_token", "a begin token without a tokenizer.json");
     vocabulary.setAll(files.json("vocab.json").keys());
     for (String part : List.of("pre_tokenizer", "post_processor", "decoder")) {
@@ -94,17 +94,51 @@ final class VocabularyTokenizer {
           .put("add_prefix_space", settings.flag("add_prefix_space", false))
           .put("trim_offsets", true);
     }
-    List.of("bos", "eos", "unk", "pad").forEach(role -> special(role, "<|endoftext|>"));
+    if (tokenizerClass().equals("roberta")) {
+      robertaTokens();
+    } else {
+      List.of("bos", "eos", "unk", "pad").forEach(role -> special(role, "<|endoftext|>"));
+    }
     ObjectNode model = tokenizer.putObject("model").put("type", "BPE").set("vocab", vocabulary);
     lines("merges.txt").stream()
         .filter(line -> !line.isEmpty() && !line.startsWith("#version"))
         .forEach(model.putArray("merges")::add);
   }
 
+  private void robertaTokens() {
+    ObjectNode around =
+        tokenizer.withObjectProperty("post_processor").put("type", "RobertaProcessing");
+    for (String role : List.of("sep", "cls")) {
+      String token = special(role, role.equals("sep") ? "</s>" : "<s>");
+      around.putArray(role).add(token).add(vocabulary.path(token).asInt());
+    }
+    List.of("unk", "pad").forEach(role -> special(role, "<" + role + ">"));
+    String mask = special("mask", "<mask>");
+    if (vocabulary.has(mask)) { // it stands for a word with the space before it
+      added.get(vocabulary.get(mask).asInt()).put("lstrip", true);
+    }
+  }
+
+  /** The stated class, or else that of the model's family, spelled as a {@code model_type}. */
+  private String tokenizerClass() {
+    HuggingFaceConfig config = files.json(SourceFiles.CONFIG);
+    HuggingFaceConfig stating = settings.has("tokenizer_class") ? settings : config;
+    return stating.has("tokenizer_class")
+        ? stating
+            .text("tokenizer_class")
+            .replaceFirst("Tokenizer(Fast)?$", "")
+            .toLowerCase(Locale.ROOT)
+        : config.text("model_type");
+  }
+
   /** Other classes, such as the Japanese BERT's, split the same vocabulary in another way. */
-  private void requireClass(String known) {
-    for (HuggingFaceConfig file : List.of(settings, files.json(SourceFiles.CONFIG))) {
-      file.choice("tokenizer_class", known, Map.of(known, true, known + "Fast", true));
+  private void requireClass(String... known) {
+    if (!List.of(known).contains(tokenizerClass())) {
+      throw settings.refused(
+          "tokenizer_class",
+          "a tokenizer of the kind "
+              + Malformed.shown(tokenizerClass())
+              + " needs its tokenizer.json: save it there, by save_pretrained of transformers");
     }
   }
 

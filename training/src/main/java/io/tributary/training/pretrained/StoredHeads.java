@@ -1,0 +1,132 @@
+package io.tributary.training.pretrained;
+
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.TransformerConfig;
+import java.util.List;
+import java.util.Optional;
+
+/** The heads that a checkpoint has tensors for, and where those go. */
+final class StoredHeads {
+  private final HuggingFaceConfig config;
+  private final TensorFile tensors;
+  private final Checkpoint.Family family;
+  private final HeadNames names;
+
+  StoredHeads(HuggingFaceConfig config, TensorFile tensors, Checkpoint.Family family) {
+    this.config = config;
+    this.tensors = tensors;
+    this.family = family;
+    this.names = HeadNames.of(family);
+  }
+
+  /**
+   * Its trained head of texts or tokens. That follows {@code architectures}: language models have
+   * stray labels too.
+   */
+  Optional<TaskHead> trained() {
+    String architecture = config.keys().path("architectures").path(0).asText();
+    boolean tags = architecture.endsWith("ForTokenClassification");
+    List<Long> shape =
+        tensors.shape((tags ? names.tagger() : names.classifier()) + ".weight").orElse(List.of());
+    if (!(tags || architecture.endsWith("ForSequenceClassification"))
+        || shape.size() != 2
+        || shape.get(0) < (tags ? 2 : 1)
+        || shape.get(0) > HeadRules.MAX_CLASSES) {
+      return Optional.empty();
+    } else if (shape.get(0) == 1) {
+      return Optional.of(new TaskHead(HeadRules.Kind.REGRESSION, null));
+    }
+    HeadRules.Kind kind =
+        tags
+            ? HeadRules.Kind.TOKEN_CLASSIFICATION
+            : switch (config.text("problem_type")) {
+              case "", "single_label_classification" -> HeadRules.Kind.CLASSIFICATION;
+              case "multi_label_classification" -> HeadRules.Kind.MULTI_LABEL;
+              default -> null; // several numbers
+            };
+    return Optional.ofNullable(kind)
+        .map(known -> new TaskHead(known, ClassNames.of(config, Math.toIntExact(shape.get(0)))));
+  }
+
+  /** The head for a job's kind and classes; either may be null. */
+  TaskHead chosen(HeadRules.Kind kind, List<String> wanted) {
+    if (kind == null
+        && wanted == null
+        && trained().isEmpty()
+        && has(names.classifier() + ".weight")
+        && config.has("problem_type")) {
+      throw config.refused(
+          "problem_type",
+          "such a head with several outputs is not supported: state data.classes for a new one");
+    }
+    return TaskHead.chosen(kind, wanted, trained(), family.encoder());
+  }
+
+  /** Whether it has that very head. */
+  boolean holds(TaskHead head) {
+    return head.kind() == HeadRules.Kind.MASKED_LM
+        ? hasMaskedHead()
+        : trained().equals(Optional.of(head));
+  }
+
+  boolean hasPooler() {
+    return family.encoder() && has(pooler() + ".weight");
+  }
+
+  private boolean hasMaskedHead() {
+    return family.encoder() && has(names.masked().transform() + ".weight");
+  }
+
+  /** An encoder's head for masked tokens; without a trained one, the token embedding alone. */
+  HeadRules masked() {
+    return HeadRules.languageModel(
+        HeadRules.Kind.MASKED_LM, !hasMaskedHead() || config.flag(TiedHead.KEY, true));
+  }
+
+  /** Tells the tensors of a model's head, but for a decoder's language model. */
+  void describe(TransformerConfig model, PartList to) {
+    if (!model.head().languageModel()) {
+      to.linearIfThere(pooler(), ModelTensors.POOLER);
+      to.linearIfThere(
+          model.head().perToken() ? names.tagger() : names.classifier(), ModelTensors.CLASSIFIER);
+    } else if (family.encoder() && model.base().classifier()) {
+      describeMasked(model.head().tied(), to);
+    }
+  }
+
+  private void describeMasked(boolean tied, PartList to) {
+    HeadNames.Masked masked = names.masked();
+    to.linearIfThere(masked.transform(), ModelTensors.HEAD_TRANSFORM);
+    to.vector(
+        either(masked.norm() + ".gamma", masked.norm() + ".weight"),
+        ModelTensors.gain(ModelTensors.HEAD_NORM));
+    to.vector(
+        either(masked.norm() + ".beta", masked.norm() + ".bias"),
+        ModelTensors.bias(ModelTensors.HEAD_NORM));
+    String outer = masked.bias() + ".bias";
+    String inner = names.vocabulary() + ".bias";
+    to.vector(
+        tied ? either(outer, inner) : either(inner, outer), ModelTensors.bias(ModelTensors.HEAD));
+    if (tied) {
+      to.ignore(names.vocabulary() + ".weight"); // second copies
+      to.ignore(inner);
+    } else {
+      to.matrix(names.vocabulary() + ".weight", ModelTensors.weight(ModelTensors.HEAD), true);
+    }
+  }
+
+  private String pooler() {
+    return !family.encoder() || has(names.pooler() + ".weight")
+        ? names.pooler()
+        : family.inClass(names.pooler());
+  }
+
+  private String either(String first, String otherwise) {
+    return has(first) ? first : otherwise;
+  }
+
+  private boolean has(String tensor) {
+    return tensors.shape(tensor).isPresent();
+  }
+}

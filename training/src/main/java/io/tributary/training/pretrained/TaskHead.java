@@ -1,0 +1,57 @@
+package io.tributary.training.pretrained;
+
+import io.tributary.common.config.Checks;
+import io.tributary.common.model.HeadRules;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What a head answers, by name.
+ *
+ * @param classes null for a language model and for a number
+ */
+record TaskHead(HeadRules.Kind kind, List<String> classes) {
+  /**
+   * The head for a job: the checkpoint's own, unless the job asks for something else.
+   *
+   * @param kind null if the job does not say
+   * @param wanted the job's classes, or null
+   */
+  static TaskHead chosen(
+      HeadRules.Kind kind, List<String> wanted, Optional<TaskHead> trained, boolean encoder) {
+    Optional<TaskHead> own =
+        trained
+            .filter(head -> kind == null || kind == head.kind)
+            .filter(head -> head.answers(wanted));
+    if (own.isPresent()) {
+      if (wanted != null && !wanted.equals(own.get().classes)) {
+        throw new IllegalArgumentException(
+            "data.classes is %s but the trained head answers %s: state that order, or leave data.classes out"
+                .formatted(wanted, own.get().classes));
+      }
+      return own.get();
+    } else if (kind != null && (kind.languageModel() || kind == HeadRules.Kind.REGRESSION)) {
+      return new TaskHead(kind, null);
+    } else if (wanted != null) {
+      Checks.range("the number of data.classes", wanted.size(), 2, HeadRules.MAX_CLASSES);
+      return new TaskHead(kind == null ? HeadRules.Kind.CLASSIFICATION : kind, wanted);
+    } else if (kind == null && !encoder) {
+      return new TaskHead(HeadRules.Kind.CAUSAL_LM, null);
+    }
+    throw new IllegalArgumentException(
+        (kind == null
+                ? "it is an encoder without a trained classifier"
+                : "it has no trained head for " + kind)
+            + ": state data.classes, or let `tributary job new` draft the job from labelled texts");
+  }
+
+  private boolean answers(List<String> wanted) {
+    return wanted == null || (classes != null && Set.copyOf(classes).equals(Set.copyOf(wanted)));
+  }
+
+  /** Of a head that is no language model's. */
+  int logits() {
+    return classes == null ? 1 : classes.size();
+  }
+}
