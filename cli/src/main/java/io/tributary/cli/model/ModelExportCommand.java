@@ -7,6 +7,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
+import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.pretrained.PretrainedModel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,7 +75,11 @@ final class ModelExportCommand extends Verb {
   @Override
   public Integer call() {
     long start = System.nanoTime();
-    ModelDirectory model = new ModelDirectory(directory);
+    ModelDirectory named = new ModelDirectory(directory);
+    ModelDirectory model =
+        format == ModelExport.Format.SAFETENSORS && tokenizer == null
+            ? CheckpointImport.sourceOf(named).orElse(named)
+            : named;
     ModelDescription description = model.description();
     Path beside = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     ModelExport export =
@@ -85,7 +90,7 @@ final class ModelExportCommand extends Verb {
             out.toString(),
             shown(format),
             shown(type),
-            description.digest(),
+            named.description().digest(),
             bytes,
             (System.nanoTime() - start) / NANOS);
     return output.print(
