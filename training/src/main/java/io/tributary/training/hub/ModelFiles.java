@@ -18,6 +18,9 @@ final class ModelFiles {
   static final String WEIGHTS = "model.safetensors";
   static final String INDEX = "model.safetensors.index.json";
 
+  /** The last layer of some models of sentence-transformers. */
+  static final String DENSE = "2_Dense/";
+
   static final List<String> OPTIONAL =
       List.of(
           "tokenizer.json",
@@ -32,7 +35,8 @@ final class ModelFiles {
           "modules.json",
           "sentence_bert_config.json",
           "config_sentence_transformers.json",
-          "1_Pooling/config.json");
+          "1_Pooling/config.json",
+          DENSE + CONFIG);
 
   /** Looked for only to explain a refusal. */
   static final List<String> PICKLES = List.of("pytorch_model.bin", "pytorch_model.bin.index.json");

@@ -39,6 +39,9 @@ final class SnapshotFetch {
   }
 
   void weights(String commit) throws IOException, HubException {
+    if (cache.has(commit, ModelFiles.DENSE + ModelFiles.CONFIG)) {
+      obtain(commit, ModelFiles.DENSE + ModelFiles.WEIGHTS);
+    }
     if (ModelFiles.usable(cache.snapshot(commit)) || obtain(commit, ModelFiles.WEIGHTS)) {
       return;
     }
