@@ -113,7 +113,8 @@ public final class JobFiles {
     if (fetches) {
       progress.accept("checks " + job.from());
     }
-    return BaseImport.of(snapshot.directory(), job.from(), snapshot.commit(), job.classes());
+    return BaseImport.of(
+        snapshot.directory(), job.from(), snapshot.commit(), job.classes(), job.head());
   }
 
   private static BaseImport fromDirectory(UnresolvedJob job, Path directory) {
@@ -125,13 +126,13 @@ public final class JobFiles {
     }
     ModelDirectory ours = ModelDirectory.at(directory);
     if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {
-      return MergedBase.of(ours, job.from(), job.classes());
+      return MergedBase.of(ours, job.from(), job.classes(), job.head());
     } else if (Files.exists(directory.resolve("adapter_config.json"))
         || !Files.exists(directory.resolve("config.json"))) {
       throw job.refused(
           "model.from is the directory %s, which holds no whole model: name one with config.json and safetensors (merge an adapter first), or a model of Tributary's"
               .formatted(directory));
     }
-    return BaseImport.of(directory, job.from(), null, job.classes());
+    return BaseImport.of(directory, job.from(), null, job.classes(), job.head());
   }
 }

@@ -203,6 +203,7 @@ public final class Checkpoint implements AutoCloseable {
             .edit()
             .contextLength(whole.contextLength())
             .tuning(whole.tuning())
+            .head(tuned.head().layer())
             .build()
             .equals(whole)) {
       throw UserErrorException.usage(
