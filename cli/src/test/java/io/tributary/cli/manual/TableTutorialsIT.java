@@ -1,0 +1,58 @@
+package io.tributary.cli.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.cli.Tutorial;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The tutorials on the invented patients, run from their pages. */
+@Tag("slow")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class TableTutorialsIT {
+  @TempDir Path directory;
+
+  @BeforeEach
+  void copyTheExampleOntoFreePorts() throws IOException {
+    Path copy = Files.createDirectories(directory.resolve("examples/patients"));
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      for (Path file : Manual.sources("examples/patients/\\w+\\.(csv|yaml)")) {
+        Files.writeString(
+            copy.resolve(file.getFileName()),
+            Files.readString(file)
+                .replace("port: 7444", "port: 0")
+                .replace("port: 7443", "port: " + free.getLocalPort()));
+      }
+    }
+  }
+
+  @Test
+  void twoHospitalsLearnAModelAndPredictWithIt() throws Exception {
+    assertThat(new Tutorial("hospitals").run(directory))
+        .contains(
+            "left out: id",
+            "job disease completed",
+            ": better than the majority",
+            "Answered 4 of 4 rows");
+    assertThat(directory.resolve("hospitals/south-home/finished")).isNotEmptyDirectory();
+  }
+
+  @Test
+  void theExperimentComparesFourSettingsOverTwoSeeds() throws Exception {
+    assertThat(new Tutorial("simulate-an-experiment").run(directory))
+        .contains("completed after 5 rounds", "partition=dirichlet:0.3 aggregation.rule=median");
+    Path experiment = directory.resolve("experiment");
+    assertThat(experiment.resolve("first/report.html")).isNotEmptyFile();
+    assertThat(experiment.resolve("study/best/job.yaml")).isNotEmptyFile();
+    assertThat(Files.readAllLines(experiment.resolve("study/report-runs.csv"))).hasSize(1 + 8);
+  }
+}
