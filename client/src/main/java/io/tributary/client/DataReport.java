@@ -14,12 +14,14 @@ import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.targets.TargetTexts;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TextModelConfig;
 import java.nio.file.Path;
@@ -166,6 +168,11 @@ public record DataReport(
     }
     if (forJob != null) {
       addProblems(chats == null ? forJob : Kinds.with(forJob, "texts-cut", 0), texts, problems);
+      if (job.readsAnnotations() && forJob.refusal() == null) {
+        TargetTexts.of(job, data.texts())
+            .warnings()
+            .forEach(warning -> warn(problems, "%s", warning));
+      }
     }
     problems.sort(Comparator.comparing(DataProblem::severity).reversed());
     return new DataReport(
@@ -292,7 +299,11 @@ public record DataReport(
               Severity.REFUSED,
               null,
               null,
-              "labels that are no class of the job, with their texts: "
+              "labels that are %s, with their texts: "
+                      .formatted(
+                          job.objective().equals(Objective.REGRESSION.toString())
+                              ? "no number"
+                              : "no class of the job")
                   + some(job.unknownLabels().entrySet())
                   + "; map them by data.labels, or take their texts away"));
     }

@@ -4,6 +4,8 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextCorpus;
+import io.tributary.client.targets.Misfits;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
@@ -45,7 +47,7 @@ public record TextRequest(
    * @return empty for running text, which {@link SimulationRequest} reads and deals by paragraphs
    */
   public Optional<TextRecords> read(JobSpec job, Consumer<String> warnings) {
-    boolean classifies = job.objective() == Objective.CLASSIFICATION;
+    boolean classifies = job.objective() == Objective.CLASSIFICATION || job.readsAnnotations();
     if (data == null && (classifies || namesColumns || siteColumn != null)) {
       throw usage(
           "--data is missing: the built-in plays have neither labels nor columns, so name a file or a directory of texts");
@@ -59,9 +61,27 @@ public record TextRequest(
     if (!classifies) {
       return Optional.of(new TextRecords(corpus.read(siteColumn)));
     }
-    List<String> classes = job.data().classes();
+    List<String> classes = job.readsAnnotations() ? List.of() : job.data().classes();
     String label = job.data().label() == null ? null : job.data().label().name();
     TextRecords texts = new TextRecords(corpus.readLabelled(siteColumn, label, classes));
+    if (job.readsAnnotations()) {
+      texts
+          .parts()
+          .forEach(
+              (site, own) ->
+                  Misfits.of(job, own)
+                      .explanation()
+                      .ifPresent(
+                          why -> {
+                            throw usage(OneLine.of(site) + ": " + why);
+                          }));
+    }
+    if (job.model().base() != null
+        && job.model().head().pairs() == null
+        && corpus.looksLikePairs()) {
+      warnings.accept(
+          "the two text columns are joined into one text: to read them as a pair, the job must state data.pairs: true");
+    }
     if (sites == null && corpus.isByLabel(classes)) {
       throw usage(
           "--sites is missing: the folders of "

@@ -29,7 +29,10 @@ public enum DataFormat {
   SQL,
   /** Pictures in folders by label, or IDX files. */
   @JsonProperty("images")
-  IMAGES;
+  IMAGES,
+  /** Each sentence of a file is one text, with a word and its tag on each line. */
+  @JsonProperty("conll")
+  CONLL;
 
   /** The format of what is at a path, unless it is stated: by directory and ending. */
   public static DataFormat at(Path path) {
@@ -48,6 +51,7 @@ public enum DataFormat {
     return switch (ending) {
       case "csv", "tsv" -> CSV;
       case "sql" -> SQL;
+      case "conll", "conllu", "iob", "iob2", "bio" -> CONLL;
       case "jsonl", "ndjson" -> JSON_LINES;
       default -> BinaryTables.endings().contains(ending) ? CSV : TEXT;
     };
@@ -84,7 +88,7 @@ public enum DataFormat {
 
   /** Whether texts are chosen from named columns or keys. */
   boolean hasColumns() {
-    return this != TEXT && this != FOLDERS;
+    return this != TEXT && this != FOLDERS && this != CONLL;
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.tags.Tag;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Reads what a site's file names as its data, whatever its shape.
@@ -51,6 +53,7 @@ public final class DataReader {
     TextCollector collector = new TextCollector(source, limits, problems);
     TextFiles texts = new TextFiles(collector, sites);
     if (!source.format().hasColumns()
+        && source.format() != DataFormat.CONLL
         && source.encoding().charset().equals(StandardCharsets.UTF_8)) {
       expectPlain(files, collector);
     }
@@ -149,7 +152,11 @@ public final class DataReader {
   private static void warnOfUnusedLabels(
       DataSource source, Map<String, Integer> ownLabels, DataProblems problems) {
     if (source.labels() != null) {
-      Vocabulary found = Vocabulary.ofValues(ownLabels.keySet());
+      Vocabulary found =
+          Vocabulary.ofValues(
+              ownLabels.keySet().stream()
+                  .flatMap(own -> Stream.of(own, Tag.of(own).type()))
+                  .toList());
       source.labels().keySet().stream()
           .filter(own -> !found.contains(own))
           .forEach(

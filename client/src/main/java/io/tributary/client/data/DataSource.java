@@ -10,6 +10,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
+import io.tributary.common.tags.Tag;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
@@ -411,6 +412,18 @@ public record DataSource(
     return at < 0 ? own : List.copyOf(labels.values()).get(at);
   }
 
+  /** The same for a tag, which is mapped whole or by its entity type. */
+  String tagFor(String own) {
+    Tag tag = Tag.of(own);
+    if (!labelFor(own).equals(own) || !own.endsWith(tag.type())) {
+      return labelFor(own);
+    }
+    String type = labelFor(tag.type());
+    return type.equals(Tag.OUTSIDE)
+        ? type
+        : own.substring(0, own.length() - tag.type().length()) + type;
+  }
+
   /** The stated delimiter, or else the likeliest for a file's ending. */
   char delimiterOf(Path file) {
     if (delimiter == null) {
@@ -505,7 +518,10 @@ public record DataSource(
       String delimiter,
       Boolean header) {
 
-    if (!format.hasColumns()) {
+    if (format == DataFormat.CONLL) {
+      requireNumbers(text, label);
+      Checks.range("the number of columns in data.text", text == null ? 1 : text.size(), 1, 1);
+    } else if (!format.hasColumns()) {
       refuseUnused("text", text, format, "csv and json-lines");
       refuseUnused("label", label, format, "csv and json-lines");
     }
@@ -515,7 +531,7 @@ public record DataSource(
     }
     if (format == DataFormat.TEXT) {
       refuseUnused("labels", labels, format, "folders, csv and json-lines");
-    } else if (text != null && labels != null && label == null) {
+    } else if (text != null && labels != null && label == null && format != DataFormat.CONLL) {
       throw new IllegalArgumentException(
           "data.labels is stated but data.label is not: name the column with the label");
     }

@@ -73,6 +73,11 @@ final class RowReader {
     new JsonRows(limits, bad).read(file, text(file, "JSON Lines"), sink);
   }
 
+  /** Reads the sentences of a CoNLL file. */
+  void sentences(Path file, Rows.Sink<AnnotatedText> sink) throws IOException {
+    new ConllRows(file, limits, bad, sink).read(text(file, "CoNLL"), source, warnings);
+  }
+
   /** Reads CSV or a binary table, whichever the file holds. */
   void cells(Path file, Rows.Header header) throws IOException {
     try (BinaryRows binary = BinaryRows.open(file, source).orElse(null)) {

@@ -103,6 +103,11 @@ public final class SiteData {
     return dataset == null ? Optional.empty() : dataset.conversations();
   }
 
+  /** Its texts as they were read; null for a table. */
+  public TextDataset texts() {
+    return dataset;
+  }
+
   /** Whether it is a table. */
   public boolean holdsTable() {
     return table != null;

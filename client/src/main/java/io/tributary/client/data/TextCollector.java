@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.UserErrorException;
@@ -17,7 +18,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -48,6 +52,7 @@ final class TextCollector {
   private int rows;
   private int emptyTexts;
   private int withoutLabel;
+  private long markupBytes;
   private final Vocabulary missing;
   private final List<Long> persons = new ArrayList<>();
   private final List<Long> personsOfEmpty = new ArrayList<>();
@@ -131,6 +136,34 @@ final class TextCollector {
       persons.add(Records.person(person));
     }
     return problem == null;
+  }
+
+  /** The same for a row that may have a markup. */
+  boolean addRow(Path file, long line, AnnotatedText row, String person) {
+    Optional<String> problem =
+        row.markup().labels().stream()
+            .map(this::problemOfLabel)
+            .filter(Objects::nonNull)
+            .findFirst();
+    if (problem.isPresent()) {
+      reject(file, line, problem.get());
+      return false;
+    }
+    if (!addRow(file, line, row.text(), row.label(), person)) {
+      return false;
+    }
+    UnaryOperator<String> mapping = row.words().isEmpty() ? source::labelFor : source::tagFor;
+    Markup markup = row.markup().renamed(own -> own.isEmpty() ? own : counted(own, mapping));
+    markupBytes += markup.heapBytes();
+    TextDataset.Text text = texts.remove(texts.size() - 1);
+    texts.add(new TextDataset.Text(text.label(), text.start(), text.end(), markup));
+    return true;
+  }
+
+  /** Counts a row that cannot be read, and says why. */
+  void reject(Path file, long line, String problem) {
+    countRow();
+    problems.unreadable(file, line, problem);
   }
 
   private String problemOfLabel(String label) {
@@ -232,27 +265,34 @@ final class TextCollector {
 
   private void keep(int start, int end, String ownLabel) {
     requireRoom(end);
-    String label = null;
-    if (ownLabel != null) {
-      ownLabels.merge(ownLabel, 1, Integer::sum);
-      if (ownLabels.size() > limits.maxLabels()) {
-        throw tooMuch(
-            "more than "
-                + limits.maxLabels()
-                + " different labels, which is the bound (is data.label the right column?)");
-      }
-      // One string for all texts of a label.
-      label = names.computeIfAbsent(ownLabel, source::labelFor);
-    }
-    texts.add(new TextDataset.Text(label, start, end));
+    texts.add(
+        new TextDataset.Text(
+            ownLabel == null ? null : counted(ownLabel, source::labelFor), start, end));
     count = end;
+  }
+
+  /**
+   * Counts a label of this site, and returns the job's word for it: one string for all its texts.
+   */
+  private String counted(String ownLabel, UnaryOperator<String> mapping) {
+    if (ownLabels.size() == limits.maxLabels() && !ownLabels.containsKey(ownLabel)) {
+      if (Numeral.of(ownLabel).isNumber() || Words.isMissing(ownLabel)) {
+        return mapping.apply(ownLabel); // a regression may have as many labels as texts
+      }
+      throw tooMuch(
+          "more than "
+              + limits.maxLabels()
+              + " different labels, which is the bound (is data.label the right column?)");
+    }
+    ownLabels.merge(ownLabel, 1, Integer::sum);
+    return names.computeIfAbsent(ownLabel, mapping);
   }
 
   private void requireRoom(int end) {
     if (end > limits.maxBytes()) {
       throw tooMuch("more than " + limits.maxBytes() + " bytes of text, which is the bound");
     }
-    if (end + (long) DataLimits.BYTES_A_TEXT * texts.size() > limits.room()) {
+    if (end + markupBytes + (long) DataLimits.BYTES_A_TEXT * texts.size() > limits.room()) {
       throw tooMuchForHeap(
           "at least "
               + end

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The columns of a CSV or JSON Lines file as its first rows show them, and whether they plainly are
@@ -37,6 +38,7 @@ public final class TextColumns {
   private final Set<String> names = new LinkedHashSet<>();
   private boolean words; // in the column TEXT
   private int rows;
+  private final TaskColumns tasks = new TaskColumns();
 
   /** Ends a reading early. */
   private static final class SampleComplete extends IOException {}
@@ -59,6 +61,9 @@ public final class TextColumns {
       return Optional.empty();
     }
     List<Path> files = DataFiles.at(stated.location());
+    if (isConll(stated, files)) {
+      return Optional.of(Kinds.with(stated, "format", DataFormat.CONLL));
+    }
     List<DataFormat> formats = files.stream().map(stated::formatOf).distinct().toList();
     if (formats.size() != 1 || !hasRows(formats.get(0))) {
       return Optional.empty();
@@ -70,10 +75,21 @@ public final class TextColumns {
     }
     Map<String, Object> keys = Kinds.parameters(stated);
     keys.put("format", formats.get(0));
-    keys.put("text", List.of(TEXT));
+    keys.put("text", found.text());
     keys.put("label", label);
 
     return Optional.of(Kinds.create(DataSource.class, keys));
+  }
+
+  /** Whether files of no stated format are CoNLL, by the ending or the content of the first. */
+  static boolean isConll(DataSource stated, List<Path> files) {
+    return stated.format() == null
+        && !files.isEmpty()
+        && stated.text() == null
+        && stated.delimiter() == null
+        && (stated.label() == null || stated.label().matches("[1-9]"))
+        && (DataFormat.ofFile(files.get(0)) == DataFormat.CONLL
+            || ConllColumns.isEvident(files.get(0)));
   }
 
   static boolean hasRows(DataFormat format) {
@@ -102,16 +118,22 @@ public final class TextColumns {
             header -> {
               found.names.addAll(header);
               int text = Vocabulary.ofNames(header).indexOf(TEXT);
-              if (text < 0) {
+              if (text < 0 && TaskColumns.pairIn(header).isEmpty()) {
                 throw new SampleComplete();
               }
-              return (in, line, cells) -> found.sample(cells[text]);
+              return (in, line, cells) -> {
+                for (int i = 0; i < cells.length; i++) {
+                  found.tasks.sampleCell(header.get(i), cells[i]);
+                }
+                found.sample(text < 0 ? null : cells[text]);
+              };
             });
       } else {
         reader.objects(
             file,
             (in, line, values) -> {
               found.names.addAll(values.keySet());
+              values.forEach(found.tasks::sample);
               JsonRows.Value text = TextFiles.value(values, TEXT);
               found.sample(
                   text != null && text.kind() == JsonToken.VALUE_STRING ? text.text() : null);
@@ -135,7 +157,16 @@ public final class TextColumns {
    * pandas' index.
    */
   boolean areTexts(String label) {
-    Vocabulary read = Vocabulary.ofNames(label == null ? List.of(TEXT) : List.of(TEXT, label));
+    if (areAnnotated()) {
+      return true;
+    }
+    Vocabulary read =
+        Vocabulary.ofNames(
+            Stream.concat(
+                    Stream.of(TEXT),
+                    Stream.ofNullable(label)
+                        .flatMap(any -> LabelColumns.named(label, names).stream()))
+                .toList());
     List<String> others =
         names.stream().filter(name -> !name.isEmpty() && !read.contains(name)).toList();
     return words
@@ -146,7 +177,25 @@ public final class TextColumns {
 
   /** The first column with a usual name of labels, or null. */
   String label() {
-    return names.stream().filter(LABELS.asMatchPredicate()).findFirst().orElse(null);
+    return labelOf(text())
+        .filter(any -> areAnnotated())
+        .or(() -> names.stream().filter(LABELS.asMatchPredicate()).findFirst())
+        .orElse(null);
+  }
+
+  /** Whether they plainly are tagged words, texts with spans, or pairs. */
+  boolean areAnnotated() {
+    return tasks.areEvident(names, IDS.asMatchPredicate());
+  }
+
+  /** The columns of the text, by their usual names. */
+  List<String> text() {
+    return tasks.text(names);
+  }
+
+  /** The column of the tags, spans, labels or numbers of these text columns. */
+  Optional<String> labelOf(List<String> text) {
+    return tasks.label(text, names);
   }
 
   /** Empty if no row could be read. */

@@ -34,6 +34,7 @@ public final class TextCorpus {
   private final DataSource stated;
   private final Path root;
   private final List<Path> files;
+  private final boolean conll;
   private Boolean conversations; // null until it is asked
 
   /** The texts at a source's path. Its other keys hold for each part that can use them. */
@@ -41,6 +42,7 @@ public final class TextCorpus {
     this.stated = stated;
     this.root = stated.location();
     this.files = DataFiles.at(root);
+    this.conll = stated.format() == DataFormat.CONLL || TextColumns.isConll(stated, files);
   }
 
   /** Whether its parts are conversations. */
@@ -51,9 +53,12 @@ public final class TextCorpus {
     return conversations;
   }
 
-  /** Whether any file is CSV or JSON Lines. */
+  /** Whether any file is CSV, JSON Lines or CoNLL. */
   public boolean hasColumns() {
-    return files.stream().map(this::format).anyMatch(TextColumns::hasRows) || holdsConversations();
+    return files.stream()
+            .map(this::format)
+            .anyMatch(format -> TextColumns.hasRows(format) || format == DataFormat.CONLL)
+        || holdsConversations();
   }
 
   /**
@@ -62,12 +67,29 @@ public final class TextCorpus {
    */
   public boolean isPlainlyTexts() {
     for (Path file : files) {
+      if (format(file) == DataFormat.CONLL) {
+        return true;
+      }
       if (TextColumns.hasRows(format(file))) {
         TextColumns columns = TextColumns.of(file, format(file), stated);
         return columns.areTexts(stated.label() != null ? stated.label() : columns.label());
       }
     }
     return stated.label() == null && DataFormat.at(root) == DataFormat.FOLDERS;
+  }
+
+  /** Whether the text columns have the usual names of a pair. */
+  public boolean looksLikePairs() {
+    return files.stream()
+        .filter(file -> TextColumns.hasRows(format(file)))
+        .findFirst()
+        .flatMap(
+            file ->
+                TaskColumns.pairIn(
+                    stated.text() != null
+                        ? stated.text()
+                        : TextColumns.of(file, format(file), stated).names()))
+        .isPresent();
   }
 
   /**
@@ -221,13 +243,18 @@ public final class TextCorpus {
       boolean folders = Files.isDirectory(part) && stated.format() != DataFormat.TEXT;
       keys.put("format", folders ? DataFormat.FOLDERS : DataFormat.TEXT);
       keys.put("labels", folders ? stated.labels() : null);
+    } else if (formats.get(0) == DataFormat.CONLL) {
+      keys.put("text", stated.text());
+      keys.put("label", stated.label());
+      keys.put("labels", stated.labels());
     } else {
       TextColumns found = TextColumns.of(own.get(0), formats.get(0), stated);
-      List<String> text = stated.text() != null ? stated.text() : List.of(TextColumns.TEXT);
-      String label = labelColumn(found, neededLabel);
+      List<String> text = stated.text() != null ? stated.text() : found.text();
+      String label = labelColumn(found, text, neededLabel);
       text.forEach(column -> requireColumn(own.get(0), found, column, "--text"));
       if (label != null) {
-        requireColumn(own.get(0), found, label, "--label");
+        LabelColumns.named(label, found.names())
+            .forEach(column -> requireColumn(own.get(0), found, column, "--label"));
         if (text.stream().anyMatch(label::equalsIgnoreCase)) {
           throw usage(
               "the column " + label + " is both text and label: name another by --text or --label");
@@ -249,21 +276,25 @@ public final class TextCorpus {
   /**
    * A label is part of a private job's record, so it is read wherever {@code client join} would.
    */
-  private String labelColumn(TextColumns found, String needed) {
+  private String labelColumn(TextColumns found, List<String> text, String needed) {
     if (stated.label() != null) {
       return stated.label();
     }
     boolean detected =
         stated.text() == null && found.label() != null && found.areTexts(found.label());
-    return detected && (needed == null || needed.equals(TextColumns.LABEL))
-        ? found.label()
-        : needed;
+    if (needed != null && !needed.equals(TextColumns.LABEL)) {
+      return needed;
+    }
+    return detected ? found.label() : needed == null ? null : found.labelOf(text).orElse(needed);
   }
 
   /** By its ending; a stated format holds for other endings, and plain text for all. */
   private DataFormat format(Path file) {
     DataFormat ending = stated.formatOf(file);
-    if (stated.format() == null) {
+    if (conll && ending != DataFormat.JSON_LINES && !DataFormat.ending(file).equals("md")) {
+      return DataFormat.CONLL;
+    }
+    if (stated.format() == null || conll) {
       return ending;
     }
     if (!stated.format().hasColumns()) {
@@ -293,11 +324,17 @@ public final class TextCorpus {
   }
 
   private static void requireLabels(Path part, TextDataset texts, List<String> classes) {
-    long without = texts.texts().stream().filter(text -> text.label() == null).count();
+    long without = texts.texts().stream().filter(TextDataset.Text::isUnlabelled).count();
     if (without > 0) {
       throw usage(
           "%d of the %d texts in %s have no label: put each into a folder that is named like its class, or give CSV or JSON Lines with a column of labels"
               .formatted(without, texts.textCount(), part));
+    }
+    if (classes.isEmpty()) {
+      return;
+    }
+    if (texts.texts().stream().anyMatch(text -> text.label() == null)) {
+      throw usage(part + " has " + Markup.NO_CLASSES);
     }
     Vocabulary known = Vocabulary.ofValues(classes);
     List<String> others =
@@ -306,7 +343,7 @@ public final class TextCorpus {
             .distinct()
             .filter(label -> known.indexOf(label) < 0 && !Words.isMissing(label))
             .toList();
-    if (!classes.isEmpty() && !others.isEmpty()) {
+    if (!others.isEmpty()) {
       throw usage(
           "%s has the labels %s but the job's data.classes are %s: add them there, or map them by data.labels in the file of --config"
               .formatted(part, Rows.shown(others), Rows.shown(classes)));

@@ -35,7 +35,16 @@ public final class TextDataset {
    * @param start its first byte, or token
    * @param end after its last
    */
-  record Text(String label, int start, int end) {}
+  record Text(String label, int start, int end, Markup markup) {
+    Text(String label, int start, int end) {
+      this(label, start, end, Markup.NONE);
+    }
+
+    /** Whether it has neither a label, nor a list of them, nor tags. */
+    boolean isUnlabelled() {
+      return label == null && markup.kind() == Markup.Kind.NONE;
+    }
+  }
 
   TextDataset(Path source, byte[] bytes, List<Text> texts, int emptyTexts, long[] persons) {
     this(source, bytes, texts, emptyTexts, persons, false);
@@ -100,6 +109,15 @@ public final class TextDataset {
   /** Where in {@link #bytes()} each text is, in order. */
   List<Text> texts() {
     return texts;
+  }
+
+  /** A text, counted from 0, with all that its row says of it. */
+  public AnnotatedText annotated(int index) {
+    Text text = texts.get(index);
+    return new AnnotatedText(
+        new String(bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8),
+        text.label(),
+        text.markup());
   }
 
   /** The label of a text, counted from 0; null if it has none. */

@@ -74,7 +74,12 @@ public final class TextDatasets {
     for (TextDataset.Text text : dataset.texts()) {
       out.writeUTF(Objects.requireNonNullElse(text.label(), "")); // no label is empty
       out.writeInt(text.start());
-      out.writeInt(text.end());
+      boolean marked = !text.markup().equals(Markup.NONE);
+      out.writeInt(
+          marked ? -text.end() : text.end()); // plain texts keep their bytes, and so their digests
+      if (marked) {
+        text.markup().write(out);
+      }
     }
     out.writeInt(dataset.emptyTexts());
     out.writeBoolean(dataset.persons() != null);
@@ -96,9 +101,14 @@ public final class TextDatasets {
     List<TextDataset.Text> texts = new ArrayList<>();
     for (int left = in.readInt(); left > 0; left--) {
       String label = in.readUTF();
+      int start = in.readInt();
+      int end = in.readInt();
       texts.add(
           new TextDataset.Text(
-              label.isEmpty() ? null : label.intern(), in.readInt(), in.readInt()));
+              label.isEmpty() ? null : label.intern(),
+              start,
+              Math.abs(end),
+              end < 0 ? Markup.read(in) : Markup.NONE));
     }
     int emptyTexts = in.readInt();
     long[] persons = in.readBoolean() ? new long[texts.size() + emptyTexts] : null;
@@ -136,7 +146,7 @@ public final class TextDatasets {
       TextDataset.Text text = from.texts().get(record);
       int start = bytes.size();
       bytes.write(from.bytes(), text.start(), text.end() - text.start());
-      texts.add(new TextDataset.Text(label, start, bytes.size()));
+      texts.add(new TextDataset.Text(label, start, bytes.size(), text.markup()));
     }
 
     TextDataset build() {

@@ -39,7 +39,7 @@ final class TextEncoder {
       append(
           new String(
               dataset.bytes(), text.start(), text.end() - text.start(), StandardCharsets.UTF_8));
-      texts.add(new TextDataset.Text(text.label(), start, count));
+      texts.add(new TextDataset.Text(text.label(), start, count, text.markup()));
       if (marks.end() >= 0) {
         append(new int[] {marks.end()});
       }

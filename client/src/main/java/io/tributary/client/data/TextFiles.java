@@ -11,8 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Finds the texts and labels of a file: the whole file, or some columns of each of its rows. */
 final class TextFiles {
@@ -25,15 +23,7 @@ final class TextFiles {
     this.sites = sites;
     this.into = into;
     this.source = into.source();
-    this.rows =
-        new RowReader(
-            source,
-            into.limits(),
-            into.problems(),
-            (file, line, problem) -> {
-              into.countRow();
-              into.problems().unreadable(file, line, problem);
-            });
+    this.rows = new RowReader(source, into.limits(), into.problems(), into::reject);
   }
 
   /**
@@ -51,8 +41,7 @@ final class TextFiles {
               addRow(
                   in,
                   line,
-                  ConversationRow.text(row, source.chat()),
-                  null,
+                  new AnnotatedText(ConversationRow.text(row, source.chat()), null, Markup.NONE),
                   person(row),
                   site(row)));
       return;
@@ -61,17 +50,19 @@ final class TextFiles {
       case SQL, IMAGES -> throw new IllegalStateException(source.format() + " holds no texts");
       case TEXT -> whole(file, null);
       case FOLDERS -> whole(file, DataFiles.folder(source.location(), file));
+      case CONLL ->
+          rows.sentences(file, (in, line, sentence) -> addRow(in, line, sentence, null, null));
       case CSV -> rows.cells(file, this::columns);
       case JSON_LINES ->
           rows.objects(
               file,
               (in, line, values) ->
-                  addRow(in, line, text(values), label(values), person(values), site(values)));
+                  addRow(in, line, JsonTexts.of(source, values), person(values), site(values)));
     }
   }
 
-  private void addRow(Path file, long line, String text, String label, String person, String site) {
-    boolean kept = into.addRow(file, line, text, label, person);
+  private void addRow(Path file, long line, AnnotatedText text, String person, String site) {
+    boolean kept = into.addRow(file, line, text, person);
     if (sites == null) {
       return;
     }
@@ -141,38 +132,27 @@ final class TextFiles {
     for (String name : source.text()) {
       text.add(Rows.column(names, name, "data.text"));
     }
-    int label = source.label() == null ? -1 : Rows.column(names, source.label(), "data.label");
+    List<String> labels =
+        source.label() == null ? List.of() : LabelColumns.named(source.label(), names);
+    List<Integer> label = new ArrayList<>();
+    for (String name : labels) {
+      label.add(Rows.column(names, name, "data.label"));
+    }
     int person = source.person() == null ? -1 : Rows.column(names, source.person(), "data.person");
     int site = sites == null ? -1 : Rows.column(names, sites.name(), SiteColumn.OPTION);
-    return (file, line, cells) ->
-        addRow(
-            file,
-            line,
-            joined(text.stream().map(at -> cells[at])),
-            label < 0 ? null : cells[label],
-            person < 0 ? null : cells[person],
-            site < 0 ? null : cells[site]);
-  }
-
-  private static String joined(Stream<String> parts) {
-    return parts.filter(part -> !part.isBlank()).collect(Collectors.joining("\n"));
-  }
-
-  private String text(Map<String, JsonRows.Value> values) throws BadTextException {
-    List<String> parts = new ArrayList<>();
-    for (String name : source.text()) {
-      JsonRows.Value value = value(values, name);
-      if (value == null) {
-        throw new BadTextException("the object has no key " + name + ", which data.text names");
+    return (file, line, cells) -> {
+      List<String> texts = text.stream().map(at -> cells[at]).toList();
+      try {
+        AnnotatedText row =
+            label.size() > 1
+                ? LabelColumns.row(texts, labels, label.stream().map(at -> cells[at]).toList())
+                : AnnotatedText.ofColumns(
+                    texts, label.isEmpty() ? null : cells[label.get(0)], Markup.NONE);
+        addRow(file, line, row, person < 0 ? null : cells[person], site < 0 ? null : cells[site]);
+      } catch (BadTextException e) {
+        into.reject(file, line, e.getMessage());
       }
-      if (value.kind() == JsonToken.VALUE_STRING) {
-        parts.add(value.text());
-      } else if (value.kind() != JsonToken.VALUE_NULL && !"NaN".equals(value.text())) {
-        throw new BadTextException(
-            name + " is " + nameOf(value.kind()) + ": data.text must name a text in quotes");
-      }
-    }
-    return joined(parts.stream());
+    };
   }
 
   private String person(Map<String, JsonRows.Value> values) throws BadTextException {
@@ -181,30 +161,5 @@ final class TextFiles {
           "the object has no key " + source.person() + ", which data.person names");
     }
     return source.person() == null ? null : String.valueOf(value(values, source.person()).text());
-  }
-
-  /** A label may be a number or a truth value, taken as it is written. */
-  private String label(Map<String, JsonRows.Value> values) throws BadTextException {
-    if (source.label() == null) {
-      return null;
-    }
-    JsonRows.Value value = value(values, source.label());
-    if (value == null || value.kind() == JsonToken.VALUE_NULL) {
-      return "";
-    }
-    if (!value.kind().isScalarValue()) {
-      throw new BadTextException(
-          source.label() + " is " + nameOf(value.kind()) + ": data.label must name one word");
-    }
-    return value.text();
-  }
-
-  private static String nameOf(JsonToken kind) {
-    return switch (kind) {
-      case START_OBJECT -> "an object";
-      case START_ARRAY -> "a list";
-      case VALUE_TRUE, VALUE_FALSE -> "true or false";
-      default -> "a number";
-    };
   }
 }

@@ -71,7 +71,7 @@ public final class TokenizedTexts {
 
   /** Number of texts that have no label. */
   public long textsWithoutLabel() {
-    return texts.stream().filter(text -> text.label() == null).count();
+    return texts.stream().filter(TextDataset.Text::isUnlabelled).count();
   }
 
   /** The texts with their labels as classes; those of other labels are left out. */

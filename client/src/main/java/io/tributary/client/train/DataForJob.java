@@ -6,6 +6,7 @@ import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.targets.TargetTexts;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -58,6 +59,9 @@ public record DataForJob(
       return ChatTasks.forJob(job, data).orElseThrow();
     }
     TextModelConfig model = job.model().textConfig();
+    if (job.readsAnnotations()) {
+      return ofAnnotated(job, model.contextLength(), data);
+    }
     TokenizedTexts texts = data.readBy(model).orElse(null);
     List<String> missing = List.of();
     Map<String, Integer> unknown = Map.of();
@@ -91,6 +95,29 @@ public record DataForJob(
           null);
     } catch (TaskRefusedException e) {
       return unplanned(job, model.contextLength(), missing, unknown, e.getMessage());
+    }
+  }
+
+  private static DataForJob ofAnnotated(JobSpec job, int contextLength, SiteData data) {
+    Map<String, Integer> unknown = Map.of();
+    try {
+      TargetTexts texts = TaskExamples.annotated(job, data);
+      unknown = texts.misfits().labels();
+      LocalPlan plan = ModelTrainer.plan(job, data);
+      return new DataForJob(
+          job.name(),
+          job.objective().toString(),
+          contextLength,
+          plan.exampleCount(),
+          plan.evaluationExamples(),
+          plan.steps(),
+          texts.truncated(),
+          0,
+          texts.absent(),
+          unknown,
+          null);
+    } catch (TaskRefusedException e) {
+      return unplanned(job, contextLength, List.of(), unknown, e.getMessage());
     }
   }
 

@@ -22,7 +22,7 @@ import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
-import io.tributary.training.examples.SingleTexts;
+import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
@@ -182,7 +182,8 @@ public final class ModelTrainer implements LocalTrainer {
     }
     TokenizedTexts all = TaskExamples.tokenized(job, site);
     try {
-      SingleTexts texts = all.single(job);
+      RecordExamples texts =
+          job.readsAnnotations() ? TaskExamples.annotated(job, site) : all.single(job);
       return new PrivateData(
           site.textRecords(),
           List.of(),
@@ -331,7 +332,9 @@ public final class ModelTrainer implements LocalTrainer {
   private static ExampleSource examples(JobSpec job, List<SiteData> data) {
     List<ExampleSource> each =
         data.stream()
-            .map(site -> ChatTasks.examples(job, site).orElseGet(() -> TaskExamples.of(job, site)))
+            .map(
+                site ->
+                    ChatTasks.examples(job, site).orElseGet(() -> TaskExamples.source(job, site)))
             .toList();
     return each.size() == 1 ? each.get(0) : new UnitedExamples(each);
   }

@@ -1,7 +1,9 @@
 package io.tributary.client.train;
 
+import io.tributary.client.data.Markup;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.targets.TargetTexts;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
@@ -9,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
@@ -62,6 +65,37 @@ final class TaskExamples {
         case CUSTOM, REGRESSION, STATISTICS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
             throw new IllegalStateException("refused above");
       };
+    } catch (IllegalArgumentException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
+  }
+
+  /** The same for any job on texts, also one that reads annotations. */
+  static ExampleSource source(JobSpec job, SiteData data) {
+    if (!job.readsAnnotations()) {
+      return of(job, data);
+    }
+    TargetTexts texts = annotated(job, data);
+    texts.misfits().explanation().ifPresent(why -> LOG.warn("job={} {}", job.name(), why));
+    texts
+        .misfits()
+        .refusal()
+        .ifPresent(
+            why -> {
+              throw new TaskRefusedException("at this site " + why);
+            });
+    try {
+      return texts.examples(job);
+    } catch (IllegalArgumentException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
+  }
+
+  /** The texts with their targets; refuses for nothing that they hold. */
+  static TargetTexts annotated(JobSpec job, SiteData data) {
+    TokenizedTexts unusedFitting = tokenized(job, data);
+    try {
+      return TargetTexts.of(job, data.texts());
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }
@@ -129,6 +163,9 @@ final class TaskExamples {
           ("%s texts of this site have no label: for classification each must have one of %s, from"
                   + " the folder that it lies in or the column that data.label names")
               .formatted(texts.textsWithoutLabel(), classes));
+    }
+    if (texts.textsByLabel().values().stream().mapToInt(count -> count).sum() < texts.count()) {
+      throw new TaskRefusedException("this site's data has " + Markup.NO_CLASSES);
     }
     LabelledTexts labelled = texts.labelled(classes);
     // Texts of one class only are welcome: skewed labels are what federations have.

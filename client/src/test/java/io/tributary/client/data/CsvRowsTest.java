@@ -174,7 +174,7 @@ final class CsvRowsTest {
     assertThatThrownBy(
             () ->
                 DataReader.read(
-                    csv(write("body,kind\na,1\na,2\na,3\na,4\na,5\na,6\n"), "body", "kind"),
+                    csv(write("body,kind\na,p\na,q\na,r\na,s\na,t\na,u\n"), "body", "kind"),
                     limits))
         .hasMessageContaining("more than 5 different labels")
         .hasMessageContaining("is data.label the right column?");

@@ -1,0 +1,42 @@
+package io.tributary.client.data;
+
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
+import io.tributary.common.config.OneLine;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A {@code data.label} such as {@code toxic,threat}: one column of 0 and 1 for each label. */
+final class LabelColumns {
+  private LabelColumns() {}
+
+  /** The columns that {@code data.label} names among these: itself, unless it is such a list. */
+  static List<String> named(String label, Collection<String> columns) {
+    return label.contains(",") && !Vocabulary.ofNames(columns).contains(label)
+        ? Stream.of(label.split(",", -1)).map(Words::strip).toList()
+        : List.of(label);
+  }
+
+  /** A row with the labels whose cells say yes. If one cell is missing, the row's label is. */
+  static AnnotatedText row(List<String> texts, List<String> labels, List<String> cells)
+      throws BadTextException {
+    List<String> chosen = new ArrayList<>();
+    for (int i = 0; i < cells.size(); i++) {
+      String cell = Words.strip(cells.get(i));
+      if (Words.isMissing(cell)) {
+        return AnnotatedText.ofColumns(texts, "", Markup.NONE);
+      }
+      switch (Words.valueKey(cell)) {
+        case "1", "yes" -> chosen.add(labels.get(i));
+        case "0", "no" -> {}
+        default ->
+            throw new BadTextException(
+                "%s is %s but must be 0 or 1, as one of several label columns"
+                    .formatted(labels.get(i), OneLine.of(cell)));
+      }
+    }
+    return AnnotatedText.ofColumns(texts, null, Markup.ofLabels(chosen));
+  }
+}

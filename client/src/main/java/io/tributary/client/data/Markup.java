@@ -1,0 +1,91 @@
+package io.tributary.client.data;
+
+import io.tributary.common.model.Span;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/**
+ * What a row says of its text beyond one label.
+ *
+ * @param firstLength characters of the first of two text columns, or {@link #NO_PAIR}
+ * @param spans in the order of the text, by the indices of a Java string
+ */
+public record Markup(int firstLength, Kind kind, List<Span> spans) {
+  /** The text is not made of two columns. */
+  public static final int NO_PAIR = -1;
+
+  /** Of a plain text. */
+  public static final Markup NONE = new Markup(NO_PAIR, Kind.NONE, List.of());
+
+  /** Why such texts cannot serve a classifier; goes on from "has". */
+  public static final String NO_CLASSES =
+      "tags, spans or lists of labels, but a classifier takes one label for a text: the job must state data.entities, or objective: token-classification or multi-label";
+
+  /** Heap that a markup takes, and each of its spans. */
+  private static final int PART_BYTES = 32;
+
+  /** What the spans are. */
+  public enum Kind {
+    NONE,
+    /** Labels of the whole text, which cover no characters. */
+    LABELS,
+    ENTITIES,
+    /** All words, each with its tag, which is empty if the row has none. */
+    WORDS
+  }
+
+  /** Copies the list. */
+  public Markup {
+    spans = List.copyOf(spans);
+  }
+
+  static Markup ofLabels(List<String> labels) {
+    return new Markup(
+        NO_PAIR, Kind.LABELS, labels.stream().map(label -> new Span(0, 0, label)).toList());
+  }
+
+  /** The label of each span. */
+  public List<String> labels() {
+    return spans.stream().map(Span::label).toList();
+  }
+
+  Markup renamed(UnaryOperator<String> names) {
+    return spans.isEmpty()
+        ? this
+        : new Markup(
+            firstLength,
+            kind,
+            spans.stream()
+                .map(span -> new Span(span.start(), span.end(), names.apply(span.label())))
+                .toList());
+  }
+
+  long heapBytes() {
+    return equals(NONE) ? 0 : PART_BYTES * (1L + spans.size());
+  }
+
+  void write(DataOutputStream out) throws IOException {
+    out.writeInt(firstLength);
+    out.writeUTF(kind.name());
+    out.writeInt(spans.size());
+    for (Span span : spans) {
+      out.writeInt(span.start());
+      out.writeInt(span.end());
+      out.writeUTF(span.label());
+    }
+  }
+
+  static Markup read(DataInputStream in) throws IOException {
+    int firstLength = in.readInt();
+    Kind kind = Kind.valueOf(in.readUTF());
+    List<Span> spans = new ArrayList<>();
+    for (int left = in.readInt(); left > 0; left--) {
+      spans.add(new Span(in.readInt(), in.readInt(), in.readUTF().intern()));
+    }
+    return new Markup(firstLength, kind, spans);
+  }
+}
