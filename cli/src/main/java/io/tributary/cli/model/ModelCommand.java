@@ -143,10 +143,7 @@ final class ModelCommand extends Noun {
       TransformerConfig merged =
           config.base() == null
               ? Usage.checked(() -> LoraMerge.merged(config))
-              : config
-                  .edit()
-                  .base(MergedBase.of(model, out.toString(), null).model().base())
-                  .build();
+              : MergedBase.under(config, model, out.toString());
       float[] weights =
           config.base() == null
               ? LoraMerge.merge(config, model.weights(description))

@@ -65,6 +65,7 @@ final class TaskKeys {
       case TOKEN_CLASSIFICATION -> HeadRules.Kind.TOKEN_CLASSIFICATION;
       case MULTI_LABEL -> HeadRules.Kind.MULTI_LABEL;
       case REGRESSION -> HeadRules.Kind.REGRESSION;
+      case MASKED_LANGUAGE_MODEL -> HeadRules.Kind.MASKED_LM;
       default -> null;
     };
   }

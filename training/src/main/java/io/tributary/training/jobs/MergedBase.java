@@ -1,10 +1,12 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -13,7 +15,9 @@ import io.tributary.training.pretrained.CheckpointImport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Makes a base model of one of our own models, with all that was trained merged in. */
 public final class MergedBase {
@@ -47,5 +51,16 @@ public final class MergedBase {
               .formatted(ours.path(), OneLine.of(e)),
           e);
     }
+  }
+
+  /** The model of a directory over a new base, in which all that it has learned is merged. */
+  public static TransformerConfig under(TransformerConfig model, ModelDirectory ours, String name) {
+    Map<String, Object> head = Kinds.parameters(model.head());
+    head.keySet().removeAll(Set.of("mean", "deviation")); // the merged head has them in it
+    return model
+        .edit()
+        .base(of(ours, name, null, model.head().kind()).model().base())
+        .head(Kinds.create(HeadRules.class, head))
+        .build();
   }
 }
