@@ -1,93 +1,134 @@
-"""Holds exports against real transformers and PEFT. TransformersOracleTest writes the cases."""
+"""Holds answers, gradients and exports against transformers and PEFT. TransformersOracleTest writes the cases."""
 
 import json
+import re
 import sys
+from collections import defaultdict
 from pathlib import Path
+from typing import Any
 
 import torch
 import transformers as hf
 from peft import PeftModel
 from safetensors.torch import load_file
+from torch.nn import functional
+
+BOUND = 1e-3
+PER_TOKEN: dict[str, Any] = {
+    "causal-lm": hf.AutoModelForCausalLM,
+    "masked-lm": hf.AutoModelForMaskedLM,
+    "token-classification": hf.AutoModelForTokenClassification,
+}
 
 
-def require_logits(model, case, what):
-    for ids, ours in zip(case["ids"], case["logits"], strict=True):
-        with torch.no_grad():
-            theirs = model(input_ids=torch.tensor([ids])).logits[0]
-        theirs = theirs if case["classes"] else theirs[-1]
-        worst = (theirs - torch.tensor(ours)).abs().max().item()
-        print(f"{what}: logits differ by {worst:.1e}")
-        assert worst < 1e-3, what
+def first_of_fused(name: str) -> str:
+    """Matrices that we fuse share one A, whose gradient is the sum of theirs."""
+    name = re.sub(r"\.[kv](_(proj|lin)\.lora_A)", r".q\1", name)
+    return re.sub(r"\.(key|value)\.lora_A", ".query.lora_A", name).replace("up_proj.lora_A", "gate_proj.lora_A")
 
 
-def require_gradient(model, case, directory):
-    ids = torch.tensor(case["ids"][:1])
-    # In float32, PyTorch's own sum over a vocabulary is the larger error.
-    logits = model(input_ids=ids).logits.double()
-    pair = (logits, torch.tensor([1])) if case["classes"] else (logits[0, :-1], ids[0, 1:])
-    loss = torch.nn.functional.cross_entropy(*pair)
-    assert abs(loss.item() - case["loss"]) < 1e-3, (loss, case["loss"])
-    loss.backward()
-    ours = load_file(directory / "gradient/adapter_model.safetensors")
-    # A is shared by the matrices that we fuse, so only B has a counterpart everywhere.
-    theirs = {n.replace(".default", ""): p.grad for n, p in model.named_parameters() if "lora_B" in n}
-    assert theirs.keys() == {name for name in ours if "lora_B" in name}
-    error = sum((ours[name] - grad).square().sum() for name, grad in theirs.items())
-    share = (error / sum(grad.square().sum() for grad in theirs.values())).sqrt().item()
-    print(f"{directory.name}: gradients differ by {share:.1e} of their norm")
-    assert share < 1e-3
+class Case:
+    """One model with one head, and what the native engine has computed with it."""
 
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.ours = json.loads((directory / "case.json").read_text(encoding="utf-8"))
+        self.head = self.ours["head"]
+        self.source = self.ours["source"]
+        self.auto = PER_TOKEN.get(self.head, hf.AutoModelForSequenceClassification)
 
-def require_answers(directory, case, **loaded):
-    classify = hf.pipeline("text-classification", **{"model": str(directory), **loaded})
-    for answer, logits in zip(classify(case["texts"], batch_size=2), case["logits"], strict=True):
-        ours = torch.tensor(logits).softmax(0)
-        assert answer["label"] == case["classes"][ours.argmax()], (directory, answer)
-        assert abs(answer["score"] - ours.max()) < 1e-3, (directory, answer)
+    def require(self, what: str, difference: torch.Tensor) -> None:
+        print(f"{self.directory.name}: {what} differ by {difference.item():.1e}")
+        assert difference < BOUND, (self.directory.name, what)
 
+    def logits(self, model: Any) -> torch.Tensor:
+        """One row for each text, or for each position that has a target."""
+        rows = []
+        for text in self.ours["texts"]:
+            types = {"token_type_ids": torch.tensor([text["types"]])} if model.config.model_type == "bert" else {}
+            logits = model(input_ids=torch.tensor([text["ids"]]), **types).logits
+            rows.append(logits[0, text["asked"]] if self.head in PER_TOKEN else logits)
+        return torch.cat(rows)
 
-def check(directory):
-    case = json.loads((directory / "case.json").read_text(encoding="utf-8"))
-    auto = hf.AutoModelForSequenceClassification if case["classes"] else hf.AutoModelForCausalLM
-    merged, loading = auto.from_pretrained(directory / "merged", output_loading_info=True)
-    assert not any(loading.values()), loading
-    assert merged.dtype == torch.float32
-    source = hf.AutoConfig.from_pretrained(case["source"])
-    assert merged.config.max_position_embeddings == source.max_position_embeddings
-    require_logits(merged, case, f"{directory.name}, merged")
-    tokenizer = hf.AutoTokenizer.from_pretrained(directory / "merged")
-    original = hf.AutoTokenizer.from_pretrained(case["source"])
-    assert tokenizer(case["texts"]).input_ids == original(case["texts"]).input_ids == case["ids"]
-    assert tokenizer.chat_template == original.chat_template
-    if case["classes"]:
-        require_answers(directory / "merged", case)
-    if (directory / "adapter").exists():
-        config = hf.AutoConfig.from_pretrained(directory / "adapter/base_config.json")
-        base = auto.from_pretrained(case["source"], dtype=torch.float32, config=config)
-        adapted = PeftModel.from_pretrained(
-            base, directory / "adapter", is_trainable=True, strict_adapter_check="error"
-        ).eval()
-        require_logits(adapted, case, f"{directory.name}, adapter")
-        require_gradient(adapted, case, directory)
-        if case["classes"]:
-            require_answers(directory, case, model=adapted, tokenizer=str(directory / "adapter"))
+    def require_logits(self, model: Any, what: str, key: str = "logits") -> torch.Tensor:
+        theirs, ours = self.logits(model), torch.tensor(self.ours[key])
+        assert theirs.shape == ours.shape
+        self.require(f"logits of {what}", (theirs - ours).abs().max())
+        return theirs
+
+    def backward(self, logits: torch.Tensor) -> None:
+        """Every target is 1. In float32, PyTorch's own sum over a vocabulary would be the larger error."""
+        logits = logits.double()
+        if self.head == "regression":
+            loss = functional.mse_loss(logits, torch.ones_like(logits))
+        elif self.head == "multi-label":
+            loss = functional.binary_cross_entropy_with_logits(logits, torch.ones_like(logits))
         else:
-            by_its_name = auto.from_pretrained(directory / "adapter", dtype=torch.float32)
-            require_logits(by_its_name, case, f"{directory.name}, adapter alone")
+            loss = functional.cross_entropy(logits, torch.ones(len(logits), dtype=torch.long))
+        self.require("losses", (loss - self.ours["loss"]).abs())
+        torch.autograd.backward(loss)
 
+    def require_gradients(self, what: str, ours: dict[str, Any], theirs: dict[str, Any]) -> None:
+        error = torch.stack([(ours[name] - gradient).norm() for name, gradient in theirs.items()]).norm()
+        self.require(f"gradients of {what}", error / torch.stack([each.norm() for each in theirs.values()]).norm())
 
-def shard_without_tokenizer_json(source, out):
-    hf.AutoModel.from_pretrained(source).save_pretrained(out, max_shard_size="30MB")
-    assert len(list(out.glob("*.safetensors"))) > 1
-    for name in ("vocab.txt", "tokenizer_config.json"):
-        (out / name).write_bytes((source / name).read_bytes())
+    def require_pipeline(self, model: Any, files: Path) -> None:
+        """In a padded batch, with the names of the classes. Only the first text is no pair."""
+        if self.head in ("classification", "multi-label"):
+            classify = hf.pipeline("text-classification", model=model, tokenizer=str(files))
+            answer = classify([text["text"] for text in self.ours["texts"]], batch_size=2)[0]
+            logits = torch.tensor(self.ours["logits"][0])
+            ours = logits.softmax(0) if self.head == "classification" else logits.sigmoid()
+            assert answer["label"] == self.ours["classes"][ours.argmax()], answer
+            self.require("scores", (ours.max() - answer["score"]).abs())
+
+    def check_tokens(self) -> None:
+        exported, original = map(hf.AutoTokenizer.from_pretrained, (self.directory / "merged", self.source))
+        for text in self.ours["texts"]:
+            assert exported(text["text"]).input_ids == original(text["text"]).input_ids == text["ids"], self.source
+        assert exported.chat_template == original.chat_template
+
+    def check_merged(self) -> None:
+        model, loading = self.auto.from_pretrained(self.directory / "merged", output_loading_info=True)
+        assert not any(loading.values()), loading
+        assert (model.dtype, model.config.architectures) == (torch.float32, [type(model).__name__])
+        source = hf.AutoConfig.from_pretrained(self.source)
+        assert model.config.max_position_embeddings == source.max_position_embeddings
+        assert dict(enumerate(self.ours["classes"])).items() <= model.config.id2label.items()
+        logits = self.require_logits(model, "the merged model")
+        self.require_pipeline(model, self.directory / "merged")
+        if (self.directory / "zero").exists():
+            self.backward(logits)
+            moved, zero = (load_file(self.directory / each / "model.safetensors") for each in ("gradient", "zero"))
+            theirs = {name: each.grad for name, each in model.named_parameters() if "token_type" not in name}
+            self.require_gradients("all weights", {name: moved[name] - zero[name] for name in zero}, theirs)
+
+    def check_adapter(self, adapter: Path) -> None:
+        config = hf.AutoConfig.from_pretrained(adapter / "base_config.json")
+        base = self.auto.from_pretrained(self.source, dtype=torch.float32, config=config)
+        if "untrained" in self.ours:
+            self.require_logits(base, "the source", "untrained")
+        model = PeftModel.from_pretrained(base, adapter, is_trainable=True, strict_adapter_check="error").eval()
+        self.backward(self.require_logits(model, "the adapter"))
+        ours = load_file(self.directory / "gradient/adapter_model.safetensors")
+        for matrix in ("lora_A", "lora_B"):
+            theirs: dict[str, Any] = defaultdict(float)
+            for name, each in model.named_parameters():
+                if matrix in name:
+                    theirs[first_of_fused(name.replace(".default", ""))] += each.grad
+            assert theirs.keys() == {first_of_fused(name) for name in ours if matrix in name}
+            self.require_gradients(matrix, ours, theirs)
+        self.require_pipeline(model, adapter)
+        if self.head == "causal-lm":
+            self.require_logits(self.auto.from_pretrained(adapter, dtype=torch.float32), "the adapter by its name")
 
 
 if __name__ == "__main__":
-    hf.logging.set_verbosity_error()
-    hf.logging.disable_progress_bar()
-    if sys.argv[1] == "shard":
-        shard_without_tokenizer_json(Path(sys.argv[2]), Path(sys.argv[3]))
-    else:
-        for each in sys.argv[2:]:
-            check(Path(each))
+    hf.logging.set_verbosity(hf.logging.ERROR)
+    hf.logging.disable_progress_bar()  # type: ignore[no-untyped-call]
+    for case in map(Case, map(Path, sys.argv[1:])):
+        case.check_tokens()
+        case.check_merged()
+        if (case.directory / "adapter").exists():
+            case.check_adapter(case.directory / "adapter")
+        print(f"{case.directory.name} holds")

@@ -3,150 +3,92 @@ package io.tributary.training.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.InitialWeights;
-import io.tributary.common.model.ModelDescription;
-import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.store.Json;
-import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.export.ModelExport;
-import io.tributary.training.export.WeightType;
-import io.tributary.training.finetune.FineTuningEngine;
-import io.tributary.training.hub.Hub;
-import io.tributary.training.pretrained.BaseTokenizers;
-import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real weights from the hub, against real transformers and PEFT. */
+/**
+ * The contract of every family and head: tokens, logits, gradients and exports are those of
+ * transformers and PEFT.
+ */
 @Tag("slow")
 class TransformersOracleTest {
   private static final String PYTHON = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
-  private static final String MINILM = "sentence-transformers/all-MiniLM-L6-v2";
   private static final String CLASSES = ", data: {classes: [visit, bill, other]}";
-  private static final List<String> TEXTS =
-      List.of(
-          "The Café's nurse said that the wound heals well, and sent him home. ".repeat(5).strip(),
-          "Where is my invoice?");
+  private static final String TAGS =
+      ", objective: token-classification, data: {classes: [O, B-DRUG, I-DRUG]}";
+  private static final String MASKED = ", objective: masked-language-model";
 
   @TempDir Path directory;
+  private final List<Path> cases = new ArrayList<>();
 
-  @Test
-  void adaptersAndMergedModelsAnswerInTransformersAsTheyDoHere() throws Exception {
+  @BeforeEach
+  void requirePython() {
     assumeTrue(
         PYTHON != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with transformers and PEFT");
-    Path sharded = directory.resolve("sharded");
-    python(
-        "shard",
-        Hub.fromEnvironment().fetch(MINILM, null, (file, done, total) -> {}).directory(),
-        sharded);
+  }
 
-    String said =
-        python(
-            "check",
-            export("llama", "HuggingFaceTB/SmolLM2-135M-Instruct", "lora", ""),
-            export("llama-classifier", "HuggingFaceTB/SmolLM2-135M-Instruct", "lora", CLASSES),
-            export("gpt2", "distilbert/distilgpt2", "lora", ""),
-            export("gpt2-classifier", "distilbert/distilgpt2", "lora", CLASSES),
-            export("bert", MINILM, "lora", CLASSES),
-            export("bert-sharded-full", sharded.toString(), "full", CLASSES));
+  @Test
+  void realWeightsAnswerAndLearnAsInTransformers() throws Exception {
+    add(
+        "lora",
+        "",
+        "HuggingFaceTB/SmolLM2-135M-Instruct",
+        "distilbert/distilgpt2",
+        "distilbert/distilbert-base-uncased-finetuned-sst-2-english",
+        "dslim/bert-base-NER",
+        "cross-encoder/ms-marco-MiniLM-L6-v2");
+    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2", "FacebookAI/xlm-roberta-base");
+    add("lora", MASKED, "FacebookAI/roberta-base");
+    assertAllHold();
+  }
 
+  @Test
+  void randomCheckpointsAnswerAndLearnAsInTransformers() throws Exception {
+    python("random_checkpoints.py", List.of(directory));
+    add("lora", "", "llama3", "llama3-v4", "qwen2", "qwen2-v4", "qwen3");
+    add("lora", "", "qwen2-reward", "qwen3-tagger", "roberta-vocabulary", "xlm-r-tagger");
+    add("lora", MASKED, "bert", "bert-untied", "distilbert");
+    add("lora", CLASSES, "llama3", "qwen3-bare", "gpt2", "bert", "distilbert", "roberta");
+    add("lora", TAGS, "gpt2", "distilbert");
+    add("full", "", "qwen2", "qwen3");
+    add("full", MASKED, "roberta");
+    add("full", CLASSES, "bert", "distilbert");
+    assertAllHold();
+  }
+
+  private void add(String tuning, String keys, String... models) throws IOException {
+    for (String model : models) {
+      String yaml =
+          "{name: a, rounds: 1, model: {from: '%s', context-length: 320, tuning: {kind: %s}}%s}"
+              .formatted(model.contains("/") ? model : directory.resolve(model), tuning, keys);
+      Path out = directory.resolve(cases.size() + "-" + model.replace('/', '-'));
+      new OracleCase(JobFiles.fromYaml(yaml, directory, model)).write(out);
+      cases.add(out);
+    }
+  }
+
+  private void assertAllHold() throws IOException, InterruptedException {
+    String said = python("transformers_oracle.py", cases);
     System.out.print(said);
-    assertThat(said.lines().filter(line -> line.contains("gradients differ"))).hasSize(5);
+    assertThat(said.lines().filter(line -> line.endsWith(" holds"))).hasSameSizeAs(cases);
   }
 
-  private Path export(String name, String from, String tuning, String data) throws IOException {
-    JobSpec job =
-        JobFiles.fromYaml(
-            "{name: a, rounds: 1, model: {from: '%s', context-length: 96, tuning: {kind: %s}}%s}"
-                .formatted(from, tuning, data),
-            directory,
-            name);
-    TransformerConfig config = (TransformerConfig) job.modelConfig();
-    float[] weights = InitialWeights.create(config.layout(), 1);
-    SplittableRandom random = new SplittableRandom(2);
-    for (int i = 0; i < weights.length; i++) {
-      weights[i] += random.nextFloat(-0.01f, 0.01f);
-    }
-    float[] gradient = new float[weights.length];
-    Map<String, Object> expected = answers(config, weights, gradient);
-    expected.putAll(Map.of("source", from, "texts", TEXTS));
-    expected.put("classes", job.data().classes());
-    Path out = Files.createDirectory(directory.resolve(name));
-    Files.writeString(out.resolve("case.json"), Json.of(expected));
-    ModelDescription model =
-        ModelDescription.of(name, 1, "0".repeat(64), config).naming(job.data().classes());
-    ModelExport.plan(model, ModelExport.Format.SAFETENSORS, WeightType.F32, out)
-        .write(weights, out.resolve("merged"));
-    if (tuning.equals("lora")) {
-      ModelExport adapter = ModelExport.plan(model, ModelExport.Format.PEFT, WeightType.F32, out);
-      adapter.write(weights, out.resolve("adapter"));
-      adapter.write(gradient, out.resolve("gradient"));
-    }
-    return out;
-  }
-
-  private Map<String, Object> answers(TransformerConfig config, float[] weights, float[] gradient) {
-    try (TextTokenizer words = BaseTokenizers.open(config, directory);
-        FineTuningEngine engine = new FineTuningEngine(config)) {
-      List<int[]> ids =
-          TEXTS.stream()
-              .map(
-                  text ->
-                      Stream.of(words.prefix(), words.encode(text), words.suffix())
-                          .flatMapToInt(IntStream::of)
-                          .toArray())
-              .toList();
-      boolean writes = config.head().languageModel();
-      TokenBatch batch = TokenBatch.of(config, ids.size());
-      for (int s = 0; s < ids.size(); s++) {
-        for (int i = 0; i < ids.get(s).length; i++) {
-          batch.setInput(s, i, ids.get(s)[i]);
-        }
-        if (writes) {
-          batch.setTarget(s, ids.get(s).length - 1, 0);
-        } else {
-          batch.setLabel(s, 1);
-        }
-      }
-      List<float[]> logits = new ArrayList<>();
-      engine.logitsAtTargets(weights, batch, (values, slot) -> logits.add(values.clone()));
-      if (writes) {
-        batch.clear();
-        batch.setWindow(0, ids.get(0));
-      } else {
-        batch.setLabel(1, TokenBatch.NO_TARGET);
-      }
-      return new HashMap<>(
-          Map.of(
-              "ids",
-              ids,
-              "logits",
-              logits,
-              "loss",
-              engine.lossAndGradient(weights, batch, gradient)));
-    }
-  }
-
-  private String python(Object... words) throws IOException, InterruptedException {
+  private String python(String script, List<Path> paths) throws IOException, InterruptedException {
     Path log = directory.resolve("python.log");
     Process process =
         new ProcessBuilder(
                 Stream.concat(
-                        Stream.of(PYTHON, "src/test/python/transformers_oracle.py"),
-                        Stream.of(words).map(Object::toString))
+                        Stream.of(PYTHON, "src/test/python/" + script),
+                        paths.stream().map(Path::toString))
                     .toList())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
