@@ -10,6 +10,8 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.chat.Chat;
+import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.decode.ByteText;
 import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.GenerationSettings;
@@ -20,6 +22,7 @@ import io.tributary.training.decode.TokenChoice.BeamSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.PretrainedModel;
 import io.tributary.training.tokens.ByteTokenizer;
@@ -31,16 +34,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tributary generate}: has a published model continue texts. */
 @Command(
     name = "generate",
-    description = "Continue texts with a trained language model.",
+    description = "Continue texts with a trained language model, or chat with it.",
     footer = {
       "",
       "Examples:",
+      "  tributary generate --model run --chat",
       "  tributary generate --model home/runs/NAME/models --prompt \"To be, or\"",
       "  tributary generate --model MODELS --prompt \"O Romeo\" --beams 4 --stop \"\\n\\n\"",
       "  tributary generate --model MODELS --prompt-file prompts.txt --output json"
@@ -139,31 +145,85 @@ final class GenerateCommand extends Verb {
       description = "text, or json: one object as the last line. Default: ${DEFAULT-VALUE}.")
   private OutputFormat output = OutputFormat.TEXT;
 
+  @Mixin private ChatOptions chat = new ChatOptions();
+
   @Override
   public Integer call() throws IOException {
     GenerationSettings settings = Usage.checked(this::settings);
-    List<String> texts = prompts();
-    ModelDirectory directory = new ModelDirectory(model);
-    ModelDescription description = directory.description();
-    TextGenerator.Generation generation;
-    GenerationDisplay display =
-        new GenerationDisplay(System.out, texts, output == OutputFormat.JSON);
-    try (TextTokenizer words = tokenizer(description)) {
-      TextGenerator generator = generator(directory, description, words);
-      generation = Usage.checked(() -> generator.generate(texts, settings, display.listener()));
+    chat.check();
+    List<String> texts = chat.on && prompts.isEmpty() && promptFile == null ? List.of() : prompts();
+    ModelDescription description = new ModelDirectory(model).description();
+    try (TextTokenizer words = tokenizer(description);
+        KeptEngine engine =
+            new KeptEngine(noCache ? DecodingEngines.uncached() : DecodingEngines.cached())) {
+      TextModelConfig config = generative(description);
+      int vocabulary = config.vocabularySize();
+      TokenText text =
+          words instanceof ByteTokenizer
+              ? new ByteText(vocabulary)
+              : new TokenizerText(words, vocabulary);
+      float[] weights = new ModelDirectory(model).weights(description);
+      if (!chat.on) {
+        print(new TextGenerator(config, weights, text, engine), texts, settings);
+        return 0;
+      }
+      try (ChatEncoder encoder = ChatEncoder.toTalk(config, tokenizerFile())) {
+        Chat talk = chat.begin(encoder, text);
+        talk(talk, new TextGenerator(config, weights, talk, engine), texts, settings);
+      }
     }
+    return 0;
+  }
+
+  private void talk(
+      Chat talk, TextGenerator generator, List<String> texts, GenerationSettings settings)
+      throws IOException {
+    int positions = generator.positions();
+    Consumer<String> fit =
+        message -> {
+          if (Usage.checked(() -> talk.makeRoom(message, settings.maxTokens(), positions))) {
+            err().println("The context is full: the oldest turns are forgotten.");
+          }
+        };
+    if (texts.isEmpty()) {
+      ChatLoop.run(
+          System.in,
+          err(),
+          System.console() != null,
+          talk,
+          message -> {
+            fit.accept(message);
+            return print(generator, List.of(message), settings);
+          });
+    } else {
+      texts.forEach(fit);
+      print(generator, texts, settings);
+    }
+  }
+
+  /** Generates and prints; returns the first text. */
+  private String print(TextGenerator generator, List<String> texts, GenerationSettings settings)
+      throws IOException {
+    GenerationDisplay display =
+        new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, !chat.on);
+    TextGenerator.Generation generation =
+        Usage.checked(() -> generator.generate(texts, settings, display.listener()));
     LiveLine.finish();
     display.finish(generation);
     if (showCache) {
       err().printf(Locale.ROOT, "cache: %,d bytes%n", generation.cacheBytes());
     }
-    return 0;
+    return generation.texts().get(0).text();
+  }
+
+  private Path tokenizerFile() {
+    return tokenizer == null ? model.resolve(PretrainedModel.TOKENIZER_FILE) : tokenizer;
   }
 
   /** The model's tokenizer, which must be the one that it was made for. */
   private TextTokenizer tokenizer(ModelDescription description) {
     TextModelConfig config = description.textConfig();
-    Path file = tokenizer == null ? model.resolve(PretrainedModel.TOKENIZER_FILE) : tokenizer;
+    Path file = tokenizerFile();
     Usage.require(
         tokenizer == null || config.base() == null,
         "this model's tokenizer is part of its base model: leave out --tokenizer");
@@ -175,22 +235,12 @@ final class GenerateCommand extends Verb {
     return BaseTokenizers.open(description, file);
   }
 
-  private TextGenerator generator(
-      ModelDirectory directory, ModelDescription description, TextTokenizer words) {
-    TextModelConfig config = description.textConfig();
-    int vocabulary = config.vocabularySize();
-    TokenText text =
-        words instanceof ByteTokenizer
-            ? new ByteText(vocabulary)
-            : new TokenizerText(words, vocabulary);
+  private TextModelConfig generative(ModelDescription description) {
     try {
-      return new TextGenerator(
-          config,
-          directory.weights(description),
-          text,
-          noCache ? DecodingEngines.uncached() : DecodingEngines.cached());
-    } catch (IllegalArgumentException e) { // it does not predict next tokens
-      throw failed(directory.path() + ": " + e.getMessage(), e);
+      DecodedModel.requireGenerative(description.textConfig());
+      return description.textConfig();
+    } catch (IllegalArgumentException e) {
+      throw failed(model + ": " + e.getMessage(), e);
     }
   }
 

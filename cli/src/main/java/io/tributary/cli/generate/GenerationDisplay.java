@@ -22,11 +22,13 @@ public final class GenerationDisplay {
   private final PrintStream out;
   private final List<String> prompts;
   private final boolean json;
+  private final boolean continues;
   private final boolean streaming;
   private final LongAdder pieces = new LongAdder();
 
-  /** A display of one call's texts. */
-  public GenerationDisplay(PrintStream out, List<String> prompts, boolean json) {
+  /** A display of one call's texts, each behind its prompt if it {@code continues} that. */
+  public GenerationDisplay(PrintStream out, List<String> prompts, boolean json, boolean continues) {
+    this.continues = continues;
     this.out = out;
     this.prompts = List.copyOf(prompts);
     this.json = json;
@@ -50,7 +52,7 @@ public final class GenerationDisplay {
   private void begin() {
     if (pieces.sum() == 0) {
       LiveLine.finish();
-      print(prompts.get(0));
+      print(continues ? prompts.get(0) : "");
     }
   }
 
@@ -65,7 +67,11 @@ public final class GenerationDisplay {
       json(generation);
     } else {
       for (int p = 0; p < prompts.size(); p++) {
-        print((p == 0 ? "" : "\n") + prompts.get(p) + generation.texts().get(p).text() + "\n");
+        print(
+            (p == 0 ? "" : "\n")
+                + (continues ? prompts.get(p) : "")
+                + generation.texts().get(p).text()
+                + "\n");
       }
     }
   }

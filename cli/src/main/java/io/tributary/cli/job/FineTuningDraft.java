@@ -49,12 +49,7 @@ public final class FineTuningDraft {
     List<String> twice =
         labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
 
-    String file = String.valueOf(from.toAbsolutePath().normalize().getFileName());
-    String jobName =
-        Word.yaml(
-            name != null
-                ? name
-                : JobDraft.nameOf(file.replaceFirst("(?i)\\.[^.]*(\\.gz)?$", ""), "texts"));
+    String jobName = jobName(name, from);
     requireValid(jobName, classes, sites == null ? 2 : sites);
     return """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
@@ -75,7 +70,7 @@ public final class FineTuningDraft {
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
   }
 
-  private static String modelName(String model) {
+  static String modelName(String model) {
     return model.matches("[\\w.-]*/[\\w./-]+") ? model : Word.yaml(model);
   }
 
@@ -127,5 +122,13 @@ public final class FineTuningDraft {
             round: {cohort: %s}
             """
                 .formatted(name, classes.size(), JobDraft.words(classes), sites));
+  }
+
+  static String jobName(String name, Path from) {
+    String file = String.valueOf(from.toAbsolutePath().normalize().getFileName());
+    return Word.yaml(
+        name != null
+            ? name
+            : JobDraft.nameOf(file.replaceFirst("(?i)\\.[^.]*(\\.gz)?$", ""), "texts"));
   }
 }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "new",
     description =
-        "Draft a job from one table, from labelled texts, or from statistics. Read it before you submit it.",
+        "Draft a job from one table, from labelled texts, from conversations, or from statistics. Read it before you submit it.",
     footer = {
       "",
       "Examples:",
@@ -67,6 +67,8 @@ final class JobNewCommand extends Verb {
           "For texts: the pretrained model to fine-tune, by its name on the Hugging Face hub"
               + " or its directory. Default: "
               + FineTuningDraft.DEFAULT_MODEL
+              + ", or for conversations "
+              + ChatDraft.DEFAULT_MODEL
               + ".")
   private String model;
 
@@ -100,6 +102,11 @@ final class JobNewCommand extends Verb {
     if (from != null && !tables.excludesTexts()) {
       DataSource source = tables.texts(from, textColumns, label);
       TextCorpus corpus = new TextCorpus(source);
+      if (corpus.holdsConversations()) {
+        return write(
+            ChatDraft.of(corpus, from, model, name, sites),
+            "its context length comes from your conversations.");
+      }
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
             FineTuningDraft.of(corpus, from, model, name, sites),

@@ -50,7 +50,7 @@ final class ModelExportCommand extends Verb {
       names = "--format",
       required = true,
       description =
-          "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama that reads bytes), dl4j (LSTM) or onnx"
+          "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama, Qwen), dl4j (LSTM) or onnx"
               + " (tables, pictures).")
   private ModelExport.Format format;
 

@@ -10,6 +10,7 @@ import io.tributary.training.chat.ChatText.Piece;
 import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.tokens.ByteTokenizer;
+import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.TextTokenizer;
 import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
@@ -83,6 +84,11 @@ public final class ChatEncoder implements AutoCloseable {
     }
   }
 
+  /** Whether its tokens are bytes, also if it was exported and has become a base model. */
+  public static boolean readsBytes(TextModelConfig model) {
+    return List.of(TextModelConfig.BYTES, ByteVocabulary.digest()).contains(model.tokenizer());
+  }
+
   /** Of a model that reads bytes, in the plain format. */
   public static ChatEncoder ofBytes(Stack stack) {
     return new ChatEncoder(
@@ -93,13 +99,10 @@ public final class ChatEncoder implements AutoCloseable {
 
   /** Opens that of any model, to talk with it; the file is the tokenizer of an imported one. */
   public static ChatEncoder toTalk(TextModelConfig model, Path tokenizer) {
-    if (model.tokenizer().equals(TextModelConfig.BYTES)) {
+    if (readsBytes(model)) {
       return ofBytes(model.stack());
     }
-    ChatFiles files =
-        model.base() == null
-            ? ChatFiles.beside(tokenizer, model.tokenizer())
-            : ChatFiles.of(model.base());
+    ChatFiles files = ChatFiles.of(model, tokenizer);
     return of(model, files, () -> ChatFormats.toTalk(model, files));
   }
 
@@ -107,6 +110,9 @@ public final class ChatEncoder implements AutoCloseable {
    * Lends that of a base model to a site. It stays open for the next: a simulation has thousands.
    */
   public static synchronized <T> T atSite(TextModelConfig model, Function<ChatEncoder, T> work) {
+    if (readsBytes(model)) {
+      return work.apply(ofBytes(model.stack()));
+    }
     ChatEncoder encoder = kept;
     if (encoder == null || !model.base().equals(keptFor)) {
       ChatFiles files = ChatFiles.of(model.base());
@@ -157,6 +163,15 @@ public final class ChatEncoder implements AutoCloseable {
             ? tokens(ChatText.prompt(format, messages, thinks).pieces())
             : source(messages))
         .ids();
+  }
+
+  /** Whether the model writes a space before its answer, which is the format's. */
+  boolean answersAfterSpace() {
+    return decoderStart.isEmpty() && format.assistant().before().endsWith(" ");
+  }
+
+  boolean writes(List<Message> messages) {
+    return ChatText.objection(format, messages).isEmpty();
   }
 
   int endOfTurn() {

@@ -127,14 +127,10 @@ public final class ChatFormats {
   /** What the tokenizer puts before every text. */
   private static String begin(ChatFiles files) {
     try (TextTokenizer words = files.open()) {
-      return spelled(words.prefix(), files);
+      return IntStream.of(words.prefix())
+          .mapToObj(id -> files.tokenizer().added().getOrDefault(id, ""))
+          .collect(Collectors.joining());
     }
-  }
-
-  static String spelled(int[] special, ChatFiles files) {
-    return IntStream.of(special)
-        .mapToObj(id -> files.tokenizer().added().getOrDefault(id, ""))
-        .collect(Collectors.joining());
   }
 
   /** The first of the added tokens that follows an answer, with its id. */

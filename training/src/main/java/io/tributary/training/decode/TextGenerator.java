@@ -117,6 +117,13 @@ public final class TextGenerator {
     }
   }
 
+  /** Most tokens that the model reads at once. */
+  public int positions() {
+    return config instanceof TransformerConfig tuned && tuned.base() != null
+        ? FineTunedDecoder.positions(tuned)
+        : config.contextLength();
+  }
+
   /** Gets texts while they grow. */
   @FunctionalInterface
   public interface Listener {

@@ -70,6 +70,13 @@ final class GgufHeader {
     return this;
   }
 
+  /** Several singles. */
+  GgufHeader singles(String key, List<Float> values) {
+    array(key, FLOAT32, values.size());
+    values.forEach(value -> putInt(keys, Float.floatToRawIntBits(value)));
+    return this;
+  }
+
   /** A tensor; its numbers follow those of the one before. */
   GgufHeader tensor(ExportTensor tensor, WeightType type) {
     putText(tensors, tensor.name());

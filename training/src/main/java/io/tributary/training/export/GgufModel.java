@@ -1,65 +1,79 @@
 package io.tributary.training.export;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.NewTarget;
+import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.export.ModelExport.Plan;
+import io.tributary.training.pretrained.ChatFiles;
+import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.tokens.ByteVocabulary;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 
-/**
- * A GGUF file for llama.cpp: a model of Llama's kind whose tokens are bytes.
- *
- * <p>Its vocabulary is called {@code gpt2}, a byte-level BPE. No merge must ever apply, but a
- * loader insists on the list of them and may take an empty one for none: it has one merge, of two
- * bytes that occur in no UTF-8.
- */
+/** A GGUF file for llama.cpp: a language model of the kind of Llama, Qwen2 or Qwen3. */
 final class GgufModel implements Plan {
   /** What llama.cpp calls a file of singles, and one of halves. */
   private static final int ALL_F32 = 0;
 
   private static final int MOSTLY_F16 = 1;
 
-  private static final int NORMAL_TOKEN = 1;
-  private static final int CONTROL_TOKEN = 3;
-  private static final int NEVER = 0xF8;
+  private static final String LLAMA = "llama";
 
   private final String name;
   private final TransformerConfig config;
   private final WeightType type;
+  private final GgufVocabulary vocabulary;
+  private final String architecture;
 
-  private GgufModel(String name, TransformerConfig config, WeightType type) {
+  private GgufModel(String name, TransformerConfig config, WeightType type, Path tokenizer) {
     this.name = name;
     this.config = config;
     this.type = type;
+    this.vocabulary =
+        ChatEncoder.readsBytes(config) && config.vocabularySize() == ByteVocabulary.SIZE
+            ? new GgufBytes()
+            : new GgufTokenizer(config, ChatFiles.of(config, tokenizer));
+    this.architecture =
+        config.variant().queryKeyNorm() ? "qwen3" : config.variant().inputBias() ? "qwen2" : LLAMA;
   }
 
   static Plan plan(String name, ModelConfig config, WeightType type, Path tokenizer) {
-    Twin twin = Twin.of(config);
-    if (twin != Twin.LLAMA) {
-      throw new UserErrorException(
-          UserErrorException.Kind.USAGE,
+    if (config.base() != null) {
+      requireFamily((TransformerConfig) config);
+    } else if (Twin.of(config) != Twin.LLAMA) {
+      throw UserErrorException.usage(
           "the model is of the kind of "
-              + twin
+              + Twin.of(config)
               + " but --format gguf writes Llama's only: use --format safetensors");
+    } else {
+      var unusedChecked = TokenizerChoice.of((TransformerConfig) config, tokenizer, false);
     }
-    TransformerConfig transformer = (TransformerConfig) config;
-    if (!TokenizerChoice.of(transformer, tokenizer, false).builtIn()) {
-      throw new UserErrorException(
-          UserErrorException.Kind.USAGE,
-          "model.tokenizer is "
-              + transformer.tokenizer()
-              + " but --format gguf writes models of bytes only: use --format safetensors, and"
-              + " llama.cpp's convert_hf_to_gguf.py");
+    return new GgufModel(name, (TransformerConfig) config, type, tokenizer);
+  }
+
+  /** llama.cpp would ignore biases in Qwen3, and Llama 3's scaling in both Qwens. */
+  private static void requireFamily(TransformerConfig config) {
+    BaseVariant variant = config.variant();
+    long traits =
+        Stream.of(variant.queryKeyNorm(), variant.inputBias(), variant.rotaryBands() != null)
+            .filter(has -> has)
+            .count();
+    if (config.position().kind() != PositionRules.Kind.ROTARY
+        || !config.head().languageModel()
+        || config.biases()
+        || traits > 1
+        || (variant.inputBias() && config.attentionWidth() != config.width())) {
+      throw UserErrorException.usage(
+          "--format gguf writes models that generate text and are built like Llama, Qwen2 or Qwen3, and this one on %s is none: take safetensors or peft"
+              .formatted(config.base()));
     }
-    return new GgufModel(name, transformer, type);
   }
 
   @Override
@@ -69,14 +83,31 @@ final class GgufModel implements Plan {
 
   @Override
   public void write(float[] weights, Path out) throws IOException {
-    List<ExportTensor> tensors = GgufTensors.of(config, weights);
-    NewTarget.file(out, stream -> write(tensors, stream));
+    if (config.base() == null) {
+      NewTarget.file(
+          out,
+          stream ->
+              write(
+                  HuggingFaceDirectory.tensors(Twin.LLAMA, config, weights),
+                  config.contextLength(),
+                  stream));
+      return;
+    }
+    try (Checkpoint base = Checkpoint.of(config.base())) {
+      NewTarget.file(
+          out,
+          stream ->
+              write(new TunedTensors(base, config, weights).merged(), base.positions(), stream));
+    }
   }
 
-  private void write(List<ExportTensor> tensors, OutputStream out) throws IOException {
+  private void write(List<ExportTensor> huggingFace, int positions, OutputStream out)
+      throws IOException {
+    List<ExportTensor> tensors =
+        vocabulary.fitted(GgufTensors.of(config, huggingFace, architecture.equals(LLAMA)));
     GgufHeader header = new GgufHeader();
-    describeModel(header);
-    describeTokens(header);
+    describeModel(header, tensors.get(0).rows(), positions);
+    vocabulary.describe(header);
     tensors.forEach(tensor -> header.tensor(tensor, typeOf(tensor)));
     out.write(header.bytes());
     for (ExportTensor tensor : tensors) {
@@ -91,51 +122,34 @@ final class GgufModel implements Plan {
     return tensor.shape().size() == 1 ? WeightType.F32 : type;
   }
 
-  private void describeModel(GgufHeader header) {
+  private void describeModel(GgufHeader header, int tokens, int positions) {
     PositionRules position = config.position();
     header
-        .text("general.architecture", "llama")
+        .text("general.architecture", architecture)
         .text("general.name", name)
         .number("general.alignment", GgufHeader.ALIGNMENT)
         .number("general.file_type", type == WeightType.F32 ? ALL_F32 : MOSTLY_F16)
-        .number("llama.vocab_size", GgufTensors.TOKENS)
-        .number("llama.context_length", config.contextLength())
-        .number("llama.embedding_length", config.width())
-        .number("llama.block_count", config.layers())
-        .number("llama.feed_forward_length", config.feedForwardWidth())
-        .number("llama.attention.head_count", config.heads())
-        .number("llama.attention.head_count_kv", config.keyValueHeads())
-        .number("llama.attention.layer_norm_rms_epsilon", config.norm().epsilon().floatValue())
-        .number("llama.rope.dimension_count", config.headWidth())
-        .number("llama.rope.freq_base", position.base().floatValue());
+        .number(architecture + ".vocab_size", tokens)
+        .number(architecture + ".context_length", positions)
+        .number(architecture + ".embedding_length", config.width())
+        .number(architecture + ".block_count", config.layers())
+        .number(architecture + ".feed_forward_length", config.feedForwardWidth())
+        .number(architecture + ".attention.head_count", config.heads())
+        .number(architecture + ".attention.head_count_kv", config.keyValueHeads())
+        .number(
+            architecture + ".attention.layer_norm_rms_epsilon",
+            config.norm().epsilon().floatValue())
+        .number(architecture + ".rope.dimension_count", config.headWidth())
+        .number(architecture + ".rope.freq_base", position.base().floatValue());
+    if (config.attentionWidth() != config.width()) {
+      header
+          .number(architecture + ".attention.key_length", config.headWidth())
+          .number(architecture + ".attention.value_length", config.headWidth());
+    }
     if (position.scaling() == PositionRules.Scaling.LINEAR) {
       header
-          .text("llama.rope.scaling.type", "linear")
-          .number("llama.rope.scaling.factor", position.factor().floatValue());
+          .text(architecture + ".rope.scaling.type", "linear")
+          .number(architecture + ".rope.scaling.factor", position.factor().floatValue());
     }
-  }
-
-  private static void describeTokens(GgufHeader header) {
-    List<String> tokens = new ArrayList<>();
-    for (int value = 0; value < ByteVocabulary.SIZE; value++) {
-      tokens.add(ByteVocabulary.token(value));
-    }
-    tokens.add("<|end|>");
-    List<Integer> types = new ArrayList<>(Collections.nCopies(ByteVocabulary.SIZE, NORMAL_TOKEN));
-    types.add(CONTROL_TOKEN);
-    int end = GgufTensors.TOKENS - 1;
-    header
-        .text("tokenizer.ggml.model", "gpt2")
-        .text("tokenizer.ggml.pre", "gpt-2")
-        .texts("tokenizer.ggml.tokens", tokens)
-        .numbers("tokenizer.ggml.token_type", types)
-        .texts(
-            "tokenizer.ggml.merges",
-            List.of(ByteVocabulary.token(NEVER) + " " + ByteVocabulary.token(NEVER + 1)))
-        .number("tokenizer.ggml.bos_token_id", end)
-        .number("tokenizer.ggml.eos_token_id", end)
-        .flag("tokenizer.ggml.add_bos_token", false)
-        .flag("tokenizer.ggml.add_eos_token", false)
-        .flag("tokenizer.ggml.add_space_prefix", false);
   }
 }

@@ -68,7 +68,7 @@ public final class ModelExport {
       Path tokenizer,
       List<String> classes,
       boolean trained) {
-    if (config.base() != null) {
+    if (config.base() != null && format != Format.GGUF) {
       return tuned((TransformerConfig) config, classes, format, type);
     }
     ModelConfig plain = adapted(config) ? LoraMerge.merged((TransformerConfig) config) : config;
@@ -98,7 +98,7 @@ public final class ModelExport {
       throw UserErrorException.usage(
           "a model of model.from is not exported as "
               + format.name().toLowerCase(Locale.ROOT)
-              + ": take safetensors or peft");
+              + ": take safetensors or peft, or gguf for Llama and Qwen");
     }
     return new ModelExport(
         config, new TunedDirectory(config, classes, type, format == Format.PEFT));

@@ -26,14 +26,14 @@ final class TokenizerChoice {
 
   private final byte[] file;
   private final TokenizerFile facts;
-  private final boolean builtIn;
+
   private final List<Integer> ends;
   private final Optional<Object> chatTemplate;
 
   private TokenizerChoice() {
     file = ByteVocabulary.file();
     facts = TokenizerFile.of(Path.of(FILE), file);
-    builtIn = true;
+
     ends = List.of(ByteTokenizer.END);
     chatTemplate = Optional.empty();
   }
@@ -41,7 +41,7 @@ final class TokenizerChoice {
   private TokenizerChoice(byte[] file, TokenizerSettings settings) {
     this.file = file;
     facts = settings.tokenizer();
-    builtIn = false;
+
     ends = settings.ends();
     chatTemplate = settings.chatTemplate();
   }
@@ -93,11 +93,6 @@ final class TokenizerChoice {
   /** The {@code tokenizer.json}; not a copy. */
   byte[] file() {
     return file;
-  }
-
-  /** Whether the model's tokens are bytes. */
-  boolean builtIn() {
-    return builtIn;
   }
 
   /** Id of the token that ends a text, or a list of several, if there is any. */

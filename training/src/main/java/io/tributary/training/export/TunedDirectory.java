@@ -7,6 +7,7 @@ import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
+import io.tributary.training.chat.ChatExport;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.tokens.SpecialTokens;
@@ -74,6 +75,7 @@ record TunedDirectory(
 
   private Map<String, byte[]> smallFiles(Checkpoint base, TunedTensors tensors) throws IOException {
     Map<String, byte[]> files = base.smallFiles();
+    ChatExport.restate(config, files);
     ObjectNode model = keys(files, CONFIG);
     if (!tensors.headless()) {
       model.putArray("architectures").add(base.family().architecture(config.head()));

@@ -3,6 +3,7 @@ package io.tributary.training.pretrained;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import io.tributary.training.tokens.TokenizerFile;
@@ -32,11 +33,15 @@ public final class ChatFiles {
     return new ChatFiles(files, () -> StatedTokens.tokenizer(files));
   }
 
-  /** Those beside an imported model's {@code tokenizer.json}, which has this digest. */
-  public static ChatFiles beside(Path tokenizer, String digest) {
+  /** Those of a model's base, or without one those beside its {@code tokenizer.json}. */
+  public static ChatFiles of(TextModelConfig model, Path tokenizer) {
+    if (model.base() != null) {
+      return of(model.base());
+    }
     SourceFiles files = SourceFiles.beside(tokenizer);
     return new ChatFiles(
-        files, () -> StatedTokens.tokenizer(files, TokenizerFile.named(tokenizer, digest)));
+        files,
+        () -> StatedTokens.tokenizer(files, TokenizerFile.named(tokenizer, model.tokenizer())));
   }
 
   /** The Jinja template; of several, the one named default. */

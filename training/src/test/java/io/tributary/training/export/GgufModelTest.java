@@ -60,7 +60,7 @@ class GgufModelTest {
     ByteBuffer file = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     assertThat(new String(bytes, 0, 4, StandardCharsets.US_ASCII)).isEqualTo("GGUF");
     assertThat(file.getInt(4)).isEqualTo(3);
-    List<ExportTensor> tensors = GgufTensors.of(Twins.LLAMA, weights);
+    List<ExportTensor> tensors = tensors(weights);
     assertThat(file.getLong(8)).isEqualTo(tensors.size());
     assertThat(bytes.length % 32).isZero();
     // The last tensor is the output, 257 rows of 16 halves, which begins with byte 0's row.
@@ -74,7 +74,7 @@ class GgufModelTest {
   @Property(tries = 200)
   void theBytesOwnRowNeverWinsAndTheAddedOneIsTheEnd(@ForAll long seed) {
     float[] weights = TinyModel.weights(Twins.LLAMA, seed);
-    List<ExportTensor> tensors = GgufTensors.of(Twins.LLAMA, weights);
+    List<ExportTensor> tensors = tensors(weights);
     ExportTensor output = tensors.get(tensors.size() - 1);
     int width = Twins.LLAMA.width();
     CounterRandom random = new CounterRandom(seed, "direction");
@@ -137,5 +137,12 @@ class GgufModelTest {
     assertThatThrownBy(() -> export(Twins.LLAMA, weights, WeightType.F32))
         .isInstanceOf(FileAlreadyExistsException.class);
     assertThat(file).hasContent("mine");
+  }
+
+  private static List<ExportTensor> tensors(float[] weights) {
+    return new GgufBytes()
+        .fitted(
+            GgufTensors.of(
+                Twins.LLAMA, HuggingFaceDirectory.tensors(Twin.LLAMA, Twins.LLAMA, weights), true));
   }
 }

@@ -1,0 +1,39 @@
+package io.tributary.cli.generate;
+
+import io.tributary.cli.Usage;
+import io.tributary.training.chat.Chat;
+import io.tributary.training.chat.ChatEncoder;
+import io.tributary.training.decode.TokenText;
+import java.util.Optional;
+import picocli.CommandLine.Option;
+
+/** The options of {@code generate --chat}. */
+final class ChatOptions {
+  @Option(
+      names = "--chat",
+      description =
+          "Talk with the model in its chat format. Each --prompt is answered by itself; without one, each line of standard input is the next message.")
+  boolean on;
+
+  @Option(
+      names = "--system",
+      paramLabel = "TEXT",
+      description = "With --chat: the system message. Default: the model's own.")
+  private String system;
+
+  @Option(
+      names = "--think",
+      description = "With --chat: let a reasoning model such as Qwen3 think first.")
+  private boolean think;
+
+  void check() {
+    Usage.require(on || (system == null && !think), "--system and --think need --chat");
+  }
+
+  Chat begin(ChatEncoder encoder, TokenText words) {
+    Usage.require(
+        !think || encoder.reasons(),
+        "this model's chat format has no think block: leave out --think");
+    return new Chat(encoder, words, Optional.ofNullable(system), think);
+  }
+}

@@ -1,0 +1,64 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Usage;
+import io.tributary.client.chat.Conversations;
+import io.tributary.client.data.ConversationReport;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.TextCorpus;
+import io.tributary.client.data.TextDatasets;
+import io.tributary.common.job.JobSpec;
+import java.nio.file.Path;
+
+/** Writes a first job that fine-tunes a chat model on conversations. It asks no hub. */
+final class ChatDraft {
+  /** An English assistant that is small enough for a laptop. */
+  static final String DEFAULT_MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct";
+
+  private static final int BYTES_A_TOKEN = 3;
+  private static final int TOKENS_OF_FORMAT = 48;
+  private static final int SHORTEST_CONTEXT = 256;
+
+  /** What even GPT-2 can read. */
+  private static final int LONGEST_CONTEXT = 1024;
+
+  private ChatDraft() {}
+
+  /** The text of the job; model, name and sites may be null. */
+  static String of(TextCorpus corpus, Path from, String model, String name, Integer sites) {
+    Usage.require(
+        model == null || !model.isBlank(),
+        "--model is empty: name a model, such as " + DEFAULT_MODEL);
+    String jobName = FineTuningDraft.jobName(name, from);
+    String round = sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n";
+    JobSpec unusedValid =
+        JobSpec.fromYaml(
+            "{name: %s, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 1, steps: 1}, round: {cohort: %d}}"
+                .formatted(jobName, sites == null ? 2 : sites));
+    return
+"""
+# A draft: read it before it goes anywhere. Every site and the coordinator will see it.
+# Longer conversations are cut off at context-length tokens. All keys: docs/how-to/chat.md
+name: %s
+rounds: 10
+model: {from: %s, context-length: %d, tuning: {kind: lora}}
+"""
+            .formatted(
+                jobName,
+                FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model),
+                contextLength(corpus, from))
+        + round;
+  }
+
+  /** A power of two into which nearly all conversations fit. */
+  private static int contextLength(TextCorpus corpus, Path from) {
+    ConversationReport all =
+        Conversations.of(SiteData.of(TextDatasets.concat(corpus.read(null).values())))
+            .orElseThrow()
+            .report(null);
+    Usage.require(
+        all.targets() > 0,
+        from + " has no conversation to learn from: " + String.join("; ", all.leftOut().keySet()));
+    int tokens = all.lengths().ninetyNineOfHundred() / BYTES_A_TOKEN + TOKENS_OF_FORMAT;
+    return Math.max(SHORTEST_CONTEXT, Math.min(LONGEST_CONTEXT, 2 * Integer.highestOneBit(tokens)));
+  }
+}

@@ -1,0 +1,92 @@
+package io.tributary.training.chat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.store.Json;
+import io.tributary.training.jinja.TemplateException;
+import io.tributary.training.pretrained.ChatFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Tells other programs the chat format that a model was fine-tuned with. */
+public final class ChatExport {
+  private final TextModelConfig model;
+  private final ChatFiles files;
+
+  /** Of a model and its files. */
+  public ChatExport(TextModelConfig model, ChatFiles files) {
+    this.model = model;
+    this.files = files;
+  }
+
+  /** Changes the files of a base model where its job has stated another format than theirs. */
+  public static void restate(TextModelConfig model, Map<String, byte[]> smallFiles)
+      throws IOException {
+    ChatExport chat = new ChatExport(model, ChatFiles.of(model.base()));
+    if (chat.stated().isEmpty()) {
+      return;
+    }
+    String template = chat.template();
+    smallFiles.remove("chat_template.jinja");
+    put(smallFiles, "tokenizer_config.json", "chat_template", template);
+    put(
+        smallFiles,
+        "generation_config.json",
+        "eos_token_id",
+        Stream.concat(chat.endOfTurn().stream(), chat.files.ends().stream()).distinct().toList());
+  }
+
+  private static void put(Map<String, byte[]> files, String file, String key, Object value)
+      throws IOException {
+    ObjectNode keys =
+        Json.MAPPER.readValue(files.getOrDefault(file, new byte[] {'{', '}'}), ObjectNode.class);
+    keys.set(key, Json.MAPPER.valueToTree(value));
+    files.put(file, keys.toPrettyString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private Optional<ChatFormat> stated() {
+    return ChatFormats.ofJob(model).filter(format -> !Optional.of(format).equals(derived()));
+  }
+
+  private Optional<ChatFormat> derived() {
+    try {
+      return ChatFormats.ofTemplate(files);
+    } catch (TemplateException hasNoFormat) {
+      return Optional.empty();
+    }
+  }
+
+  /** The job's or the template's; empty for a model that was not made for conversations. */
+  public Optional<ChatFormat> format() {
+    return ChatFormats.ofJob(model).or(this::derived);
+  }
+
+  /**
+   * A template that writes what {@code generate --chat} does: the model's own, wherever that is
+   * one.
+   */
+  public String template() {
+    return stated()
+        .map(FormatTemplate::of)
+        .or(() -> files.template().map(ChatExport::withFixedDate))
+        .orElseGet(() -> FormatTemplate.of(ChatFormats.plain(files)));
+  }
+
+  /** Llama 3 would write today's date, where it was fine-tuned with a fixed one. */
+  private static String withFixedDate(String template) {
+    return template.contains("strftime_now") && template.contains("date_string")
+        ? "{% set date_string = \"" + TemplateProbes.DATE + "\" %}\n" + template
+        : template;
+  }
+
+  /** The token that ends an answer. */
+  public Optional<Integer> endOfTurn() {
+    return format()
+        .flatMap(format -> ChatFormats.endOfTurn(format, files.tokenizer().added()))
+        .map(Map.Entry::getKey);
+  }
+}
