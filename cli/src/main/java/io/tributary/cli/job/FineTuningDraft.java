@@ -2,23 +2,24 @@ package io.tributary.cli.job;
 
 import static io.tributary.common.config.UserErrorException.usage;
 
+import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.TextCorpus;
-import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 
-/** Writes a first job that fine-tunes a pretrained classifier on labelled texts. It asks no hub. */
+/** Writes a first job that fine-tunes a pretrained model on labelled texts. It asks no hub. */
 public final class FineTuningDraft {
   /** An English encoder that is small enough for a laptop. */
   public static final String DEFAULT_MODEL = "sentence-transformers/all-MiniLM-L6-v2";
@@ -28,6 +29,9 @@ public final class FineTuningDraft {
    * site.
    */
   private static final int TEXTS_A_CLASS = 2;
+
+  /** What the command line says of the task; a null objective follows from the labels. */
+  record Wanted(Objective objective, boolean pairs) {}
 
   private FineTuningDraft() {}
 
@@ -40,33 +44,37 @@ public final class FineTuningDraft {
    * @param sites null to leave the cohort open
    * @throws UserErrorException if the texts make no job
    */
-  public static String of(TextCorpus corpus, Path from, String model, String name, Integer sites) {
+  static String of(
+      TextCorpus corpus, Path from, Wanted wanted, String model, String name, Integer sites) {
     if (model != null && model.isBlank()) {
       throw usage("--model is empty: name a model, such as " + DEFAULT_MODEL);
     }
-    Map<String, Long> labels = labels(corpus);
-    List<String> classes = classes(labels, from);
-    List<String> twice =
-        labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
-
+    TaskDraft task = new TaskDraft(corpus.readLabelled(null, null, List.of()).values(), from);
+    Objective objective = task.objective(wanted.objective());
+    boolean pairs = wanted.pairs() || corpus.looksLikePairs();
+    if (pairs && !task.texts().allMatch(AnnotatedText::isPair)) {
+      throw usage("pairs need two columns: name them, as by --text FIRST --text SECOND");
+    }
+    String data = data(task, objective, pairs ? ", pairs: true}\n" : "}\n", from);
     String jobName = jobName(name, from);
-    requireValid(jobName, classes, sites == null ? 2 : sites);
+    requireValid(jobName, sites == null ? 2 : sites);
     return """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
-        # Add the classes that other sites may have. All keys: docs/how-to/fine-tuning.md
+        # %s. All keys: docs/how-to/%s.md
         name: %s
         rounds: 10
         model: {from: %s, tuning: {kind: lora}}
-        data: {classes: %s}
         """
             .formatted(
-                jobName, modelName(model == null ? DEFAULT_MODEL : model), JobDraft.words(classes))
-        + (twice.isEmpty()
-            ? ""
-            : "# WARNING: taken as the same classes in another case or spelling: "
-                + OneLine.of(twice.toString())
-                + "\n")
-        + JobDraft.loneClasses(labels).map(warning -> warning + "\n").orElse("")
+                objective == Objective.REGRESSION
+                    ? "Check the label's scaling"
+                    : "Add the classes that other sites may have",
+                objective == Objective.CLASSIFICATION && !pairs ? "fine-tuning" : "text-tasks",
+                jobName,
+                modelName(model == null ? DEFAULT_MODEL : model))
+        + (objective == Objective.CLASSIFICATION ? "" : "objective: " + objective + "\n")
+        + "data: {"
+        + data
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
   }
 
@@ -74,16 +82,31 @@ public final class FineTuningDraft {
     return model.matches("[\\w.-]*/[\\w./-]+") ? model : Word.yaml(model);
   }
 
-  /** How many texts have each spelling of a label. */
-  private static Map<String, Long> labels(TextCorpus corpus) {
-    Map<String, Long> labels = new TreeMap<>();
-    for (TextDataset texts : corpus.readLabelled(null, null, List.of()).values()) {
-      IntStream.range(0, texts.textCount())
-          .mapToObj(texts::label)
-          .filter(label -> !Words.isMissing(label))
-          .forEach(label -> labels.merge(Words.key(label), 1L, Long::sum));
+  /** The keys of {@code data} with their end, and warnings below them. */
+  private static String data(TaskDraft task, Objective objective, String end, Path from) {
+    if (objective == Objective.REGRESSION) {
+      return "label: " + task.scaling() + end;
     }
-    return labels;
+    if (objective == Objective.TOKEN_CLASSIFICATION) {
+      return (task.marksEntities() ? "entities: " : "classes: ")
+          + JobDraft.words(checked(task.types(), from))
+          + end;
+    }
+    Map<String, Long> labels =
+        (objective == Objective.MULTI_LABEL ? task.labelSets() : task.labels())
+            .collect(Collectors.groupingBy(Words::key, TreeMap::new, Collectors.counting()));
+    List<String> classes = classes(labels, from);
+    List<String> twice =
+        labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
+    return "classes: "
+        + JobDraft.words(classes)
+        + end
+        + (twice.isEmpty()
+            ? ""
+            : "# WARNING: taken as the same classes in another case or spelling: "
+                + OneLine.of(twice.toString())
+                + "\n")
+        + JobDraft.loneClasses(labels).map(warning -> warning + "\n").orElse("");
   }
 
   private static List<String> classes(Map<String, Long> spellings, Path from) {
@@ -98,6 +121,10 @@ public final class FineTuningDraft {
     if (classes.stream().allMatch(label -> label.matches("[0-9]{1,9}"))) {
       classes.sort(Comparator.comparingInt(Integer::parseInt));
     }
+    return checked(classes, from);
+  }
+
+  private static List<String> checked(List<String> classes, Path from) {
     try {
       return new DataRules(null, null, classes).classes();
     } catch (IllegalArgumentException e) {
@@ -108,20 +135,18 @@ public final class FineTuningDraft {
     }
   }
 
-  /** Checks all but the model, for which a small one stands in. */
-  private static void requireValid(String name, List<String> classes, int sites) {
+  /** Checks name and cohort in a job with a small model. */
+  private static void requireValid(String name, int sites) {
     JobSpec unusedValid =
         JobSpec.fromYaml(
             """
             name: %s
             rounds: 1
-            model: {width: 8, layers: 1, heads: 1, feed-forward-width: 8, context-length: 8,
-              stack: encoder, head: {kind: classification, classes: %s}}
-            data: {classes: %s}
+            model: {width: 8, layers: 1, heads: 1, feed-forward-width: 8, context-length: 8}
             local: {learning-rate: 0.01, batch-size: 1, steps: 1}
             round: {cohort: %s}
             """
-                .formatted(name, classes.size(), JobDraft.words(classes), sites));
+                .formatted(name, sites));
   }
 
   static String jobName(String name, Path from) {

@@ -11,6 +11,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.Objective;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.job.RoundRecord;
@@ -38,7 +39,7 @@ final class JobNewCommand extends Verb {
   @Option(
       names = "--from",
       description =
-          "A CSV, Excel, Parquet or JSON Lines file, a directory of them, or texts in folders by label.")
+          "A CSV, Excel, Parquet, JSON Lines or CoNLL file, a directory of them, or texts in folders by label.")
   private Path from;
 
   @Option(
@@ -73,6 +74,19 @@ final class JobNewCommand extends Verb {
   private String model;
 
   @Option(
+      names = "--objective",
+      paramLabel = "NAME",
+      description =
+          "For texts: classification, token-classification, multi-label or regression. Default: by the labels.")
+  private Objective objective;
+
+  @Option(
+      names = "--pairs",
+      description =
+          "Read the two columns of --text as a pair. Default: if they have the usual names.")
+  private boolean pairs;
+
+  @Option(
       names = "--name",
       description = "The job's name. Default: made from --label, or for texts from --from.")
   private String name;
@@ -98,7 +112,7 @@ final class JobNewCommand extends Verb {
         from == null || DataFormat.at(from) != DataFormat.IMAGES,
         from
             + " holds images, for which no job is drafted: start from examples/jobs/digits.yaml, see docs/reference/images.md");
-    boolean asksForTexts = textColumns != null || model != null;
+    boolean asksForTexts = textColumns != null || model != null || objective != null || pairs;
     if (from != null && !tables.excludesTexts()) {
       DataSource source = tables.texts(from, textColumns, label);
       TextCorpus corpus = new TextCorpus(source);
@@ -109,8 +123,9 @@ final class JobNewCommand extends Verb {
       }
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
-            FineTuningDraft.of(corpus, from, model, name, sites),
-            "its classes come from your texts.");
+            FineTuningDraft.of(
+                corpus, from, new FineTuningDraft.Wanted(objective, pairs), model, name, sites),
+            "its classes or its scaling come from your texts.");
       }
     }
     Usage.require(

@@ -15,6 +15,7 @@ import io.tributary.client.data.Pictures;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.data.TextRows;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -23,14 +24,13 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDescription;
-import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.page.CsvCells;
+import io.tributary.common.tags.TagSet;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.training.TextClassifier;
-import io.tributary.training.pretrained.BaseTokenizers;
+import io.tributary.training.TextTagger;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import io.tributary.training.tokens.TextTokenizer;
@@ -64,14 +64,15 @@ import picocli.CommandLine.Option;
     name = "predict",
     description = {
       "Predict for new rows, pictures or texts. This needs only the model directory.",
-      "The answers are a CSV file: each row as it came, then prediction, probabilities and a note."
+      "The answers are a CSV file: each row as it came, then prediction, probabilities and a note. Entities are JSON Lines."
     },
     footer = {
       "",
       "Examples:",
       "  tributary predict --model DIR --data new.csv --out answers.csv",
       "  tributary predict --model DIR --config site.yaml --data new.csv --explain",
-      "  tributary predict --model DIR --data mails.csv --text body --threshold 0.9"
+      "  tributary predict --model DIR --data mails.csv --text body --threshold 0.9",
+      "  tributary predict --model dslim/bert-base-NER --data notes.txt"
     })
 final class PredictCommand extends Verb {
   private static final int EXPLAINED_COLUMNS = 3;
@@ -81,14 +82,16 @@ final class PredictCommand extends Verb {
       converter = ModelPath.class,
       paramLabel = "DIR",
       required = true,
-      description = ModelPath.HELP)
+      description =
+          ModelPath.HELP
+              + " Or a Hugging Face model with a trained head, by its name or directory.")
   private Path model;
 
   @Option(
       names = "--data",
       required = true,
       description =
-          "A CSV, Excel, Parquet or JSON Lines file, a query (with --config), a picture or a folder of them. It needs no label.")
+          "A CSV, Excel, Parquet or JSON Lines file, a query (with --config), a picture or a folder of them. For entities also CoNLL, or a text on each line. It needs no label.")
   private Path data;
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -97,7 +100,7 @@ final class PredictCommand extends Verb {
   @Option(
       names = "--threshold",
       description =
-          "With two classes: answer the second if its probability is above this."
+          "With two classes: answer the second if its probability is above this. With several labels: each that is."
               + " Default: 0.5.")
   private Double threshold;
 
@@ -111,28 +114,28 @@ final class PredictCommand extends Verb {
   @Option(
       names = "--text",
       split = ",",
-      description = "Texts: the columns to read. Default: those of --config, or the column `text`.")
+      description =
+          "Texts: the columns to read; two for a pair. Default: those of --config, or the column `text`.")
   private List<String> text;
 
   @Mixin private TableOptions tables;
 
   private final Counted shown = new Counted();
-  private List<String> classes; // null for a number
+  private List<String> classes = List.of(); // none for a number
+  private boolean multiLabel;
   private char point; // before decimals, as the table has it
   private int rows;
   private int unanswered;
 
-  /** What is said of one row; without values, the note says why. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Answer(double[] values, String explanation, String note) {}
-
   @Override
   public Integer call() throws IOException {
-    ModelDirectory directory = new ModelDirectory(model);
-    ModelDescription description = directory.description();
+    AskedModel asked = AskedModel.at(model);
+    ModelDescription description = asked.description();
     TableConfig table = description.table();
     Usage.require(
-        table != null || Objective.of(description.config()) == Objective.CLASSIFICATION,
+        table != null
+            || (description.config() instanceof TextModelConfig texts
+                && !texts.head().languageModel()),
         model
             + " holds no model of tables and no classifier of texts: `tributary generate` continues"
             + " a text, and an external network needs its own program");
@@ -142,32 +145,33 @@ final class PredictCommand extends Verb {
     Usage.require(
         table == null || text == null,
         "--text is for texts, but the model reads a table: leave it out");
-    classes = table != null ? table.label().classes() : description.classes();
-    if (table == null && classes == null) {
-      classes =
-          IntStream.range(0, description.textConfig().head().classes())
-              .mapToObj(Integer::toString)
-              .toList();
-    }
+    classes = asked.classes();
+    multiLabel = Objective.of(description.config()) == Objective.MULTI_LABEL;
+    boolean tags = Objective.of(description.config()) == Objective.TOKEN_CLASSIFICATION;
     Usage.require(
         threshold == null
-            || (threshold > 0 && threshold < 1 && classes != null && classes.size() == 2),
-        "--threshold is " + threshold + " but must be between 0 and 1, for a model of two classes");
+            || (threshold > 0 && threshold < 1 && !tags && (multiLabel || classes.size() == 2)),
+        "--threshold is "
+            + threshold
+            + " but must be between 0 and 1, for a model of two classes or of several labels");
+    warnIfPersonal(description.run());
+    if (tags) {
+      answerEntities(asked);
+      return 0;
+    }
     if (out != null && out.toString().matches("(?i).*\\.(xlsx?|parquet|gz)")) {
       err()
           .println(
               "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
     }
-    float[] weights = directory.weights(description);
-    warnIfPersonal(description.run());
     if (table != null && table.image() != null) {
       Usage.require(
           !explain, "--explain is for tables, but the model reads pictures: leave it out");
-      answerPictures(table, weights);
+      answerPictures(table, asked.weights().get());
     } else if (table != null) {
-      answerRows(table, weights, tables.read(data));
+      answerRows(table, asked.weights().get(), tables.read(data));
     } else {
-      answerTexts(description.textConfig(), weights, tables.read(data));
+      answerTexts(asked, tables.read(data));
     }
     LiveLine.finish();
     if (out != null) {
@@ -220,7 +224,7 @@ final class PredictCommand extends Verb {
                     print.accept(
                         new String[] {file.toString(), Integer.toString(place)},
                         misfit
-                            .map(why -> new Answer(null, "", why))
+                            .map(why -> Answer.none(why))
                             .orElseGet(() -> new Answer(engine.predict(row), "", "")));
                     shown.at("answers picture", rows, Math.max(rows, files));
                   }));
@@ -245,7 +249,7 @@ final class PredictCommand extends Verb {
         cells -> {
           String note = reading.note(rows);
           if (Arrays.binarySearch(reading.usable(), rows) < 0) {
-            return new Answer(null, "", note);
+            return Answer.none(note);
           }
           scaled.source().read(rows, row);
           double[] values = engine.predict(row);
@@ -277,32 +281,59 @@ final class PredictCommand extends Verb {
         .collect(Collectors.joining("; "));
   }
 
-  private void answerTexts(TextModelConfig config, float[] weights, Table table)
-      throws IOException {
-    List<String> names =
-        text != null ? text : Objects.requireNonNullElse(table.source().text(), List.of("text"));
-    List<Integer> columns = names.stream().map(name -> table.column(name, "--text")).toList();
+  private void answerTexts(AskedModel asked, Table table) throws IOException {
     table.decisions().warnings().forEach(this::warn);
-    try (TextTokenizer tokenizer =
-            BaseTokenizers.open(config, model.resolve(ModelDirectory.TOKENIZER_FILE));
-        TextClassifier classifier = new TextClassifier(config, weights, tokenizer)) {
-      write(
-          table,
-          cells -> {
-            String whole =
-                columns.stream()
-                    .map(at -> cells[at])
-                    .filter(part -> !part.isBlank())
-                    .collect(Collectors.joining("\n"));
-            double[] values = classifier.logits(whole);
-            if (values.length == 0) {
-              return new Answer(null, "", "no text");
-            }
-            double unused = TableEngine.softmax(values);
-            return new Answer(
-                values, "", classifier.truncates(whole) ? "truncated to model.context-length" : "");
-          });
+    try (TextTokenizer tokenizer = asked.openTokenizer();
+        TextAnswers answers = new TextAnswers(asked, tokenizer, table, text)) {
+      write(table, answers::of);
     }
+  }
+
+  private void answerEntities(AskedModel asked) throws IOException {
+    if (out != null && !out.toString().matches("(?i).*\\.(jsonl?|ndjson)")) {
+      err()
+          .println(
+              "warning: the entities are JSON Lines, whatever the name of --out says: let it end in .jsonl");
+    }
+    DataSource source = tables.texts(data, text, null);
+    try (TextTokenizer tokenizer = asked.openTokenizer();
+        TextTagger tagger =
+            new TextTagger(
+                asked.description().textConfig(),
+                asked.weights().get(),
+                tokenizer,
+                new TagSet(classes))) {
+      EntityAnswers answers = new EntityAnswers(asked, tagger);
+      NewOutput.text(
+          out,
+          out(),
+          writer -> {
+            TextRows.read(
+                source,
+                this::warn,
+                (file, line, row) -> {
+                  try {
+                    writer.write(answers.line(row));
+                  } catch (IOException e) {
+                    throw unwritable(e);
+                  }
+                  if (out != null) {
+                    LiveLine.show("tags text " + answers.texts());
+                  }
+                });
+            Usage.require(answers.texts() > 0, data + " holds no text: name another --data");
+          });
+      LiveLine.finish();
+      (out == null ? err() : out()).println(OneLine.of(answers.summary(), Integer.MAX_VALUE));
+    }
+  }
+
+  private static UserErrorException unwritable(IOException cause) {
+    return UserErrorException.failed(
+        "the answers cannot be written ("
+            + OneLine.of(cause)
+            + "): make room, or name another --out",
+        cause);
   }
 
   /** Reads the file once more: a table keeps neither long texts nor the names of its rows. */
@@ -335,11 +366,9 @@ final class PredictCommand extends Verb {
     point = comma ? ',' : '.';
     List<String> heads = new ArrayList<>(names);
     heads.add("prediction");
-    Stream.ofNullable(classes)
-        .flatMap(List::stream)
-        .forEach(name -> heads.add("probability of " + name));
+    classes.forEach(name -> heads.add("probability of " + name));
     if (explain) {
-      heads.add(classes != null && classes.size() == 2 ? "towards " + classes.get(1) : "moved by");
+      heads.add(classes.size() == 2 ? "towards " + classes.get(1) : "moved by");
     }
     heads.add("note");
     NewOutput.text(
@@ -360,11 +389,7 @@ final class PredictCommand extends Verb {
                       writer, printable(Stream.concat(Stream.of(cells), said(answer).stream())));
                   rows++;
                 } catch (IOException e) {
-                  throw UserErrorException.failed(
-                      "the answers cannot be written ("
-                          + OneLine.of(e)
-                          + "): make room, or name another --out",
-                      e);
+                  throw unwritable(e);
                 }
               });
         });
@@ -381,15 +406,14 @@ final class PredictCommand extends Verb {
   private List<String> said(Answer answer) {
     double[] values = answer.values();
     List<String> cells = new ArrayList<>();
-    if (values == null || !Arrays.stream(values).allMatch(value -> Float.isFinite((float) value))) {
+    if (values.length == 0
+        || !Arrays.stream(values).allMatch(value -> Float.isFinite((float) value))) {
       unanswered++;
-      cells.addAll(Collections.nCopies(classes == null ? 1 : 1 + classes.size(), ""));
-    } else if (classes == null) {
+      cells.addAll(Collections.nCopies(1 + classes.size(), ""));
+    } else if (classes.isEmpty()) {
       cells.add(Word.of(values[0]).replace('.', point));
     } else {
-      cells.add(
-          classes.get(
-              threshold == null ? AnswerSums.mostProbable(values) : values[1] > threshold ? 1 : 0));
+      cells.add(chosen(values));
       Arrays.stream(values).forEach(value -> cells.add(probability(value).replace('.', point)));
     }
     if (explain) {
@@ -397,6 +421,19 @@ final class PredictCommand extends Verb {
     }
     cells.add(answer.note());
     return cells;
+  }
+
+  private String chosen(double[] probabilities) {
+    if (multiLabel) {
+      return IntStream.range(0, probabilities.length)
+          .filter(c -> probabilities[c] > Objects.requireNonNullElse(threshold, 0.5))
+          .mapToObj(classes::get)
+          .collect(Collectors.joining("|"));
+    }
+    return classes.get(
+        threshold == null
+            ? AnswerSums.mostProbable(probabilities)
+            : probabilities[1] > threshold ? 1 : 0);
   }
 
   /**

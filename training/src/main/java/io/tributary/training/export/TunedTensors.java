@@ -33,7 +33,8 @@ final class TunedTensors {
     this.base = base;
     this.config = config;
     this.trained = FrozenAdapters.completed(config);
-    this.weights = FrozenAdapters.completed(trained, weights);
+    this.weights =
+        LabelScale.folded(config.head(), trained, FrozenAdapters.completed(trained, weights));
     TransformerConfig whole = base.whole(config);
     this.parts = base.parts(whole);
     this.others = config.head().kind() == HeadRules.Kind.MASKED_LM ? base.unused(whole) : List.of();

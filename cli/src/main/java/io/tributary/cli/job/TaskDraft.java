@@ -1,0 +1,150 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Usage;
+import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.Markup;
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Words;
+import io.tributary.client.targets.TargetReader;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.Objective;
+import io.tributary.common.tags.Tag;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out from labelled texts what a job can learn, and drafts its {@code data} for all but plain
+ * classes.
+ */
+final class TaskDraft {
+  /** Whole numbers with more values than this are a quantity, unless they are numbered classes. */
+  private static final int MOST_CODES = 20;
+
+  private final Collection<TextDataset> parts;
+  private final Path from;
+
+  TaskDraft(Collection<TextDataset> parts, Path from) {
+    this.parts = parts;
+    this.from = from;
+  }
+
+  Stream<AnnotatedText> texts() {
+    return parts.stream()
+        .flatMap(part -> IntStream.range(0, part.textCount()).mapToObj(part::annotated));
+  }
+
+  /** The labels of the texts that have just one. */
+  Stream<String> labels() {
+    return texts()
+        .map(AnnotatedText::label)
+        .filter(label -> label != null && !Words.isMissing(label));
+  }
+
+  /** The stated objective if the texts can serve it, or with null the likeliest. */
+  Objective objective(@Nullable Objective stated) {
+    Set<Markup.Kind> kinds = texts().map(text -> text.markup().kind()).collect(Collectors.toSet());
+    List<Objective> possible =
+        kinds.contains(Markup.Kind.WORDS) || kinds.contains(Markup.Kind.ENTITIES)
+            ? List.of(Objective.TOKEN_CLASSIFICATION)
+            : kinds.contains(Markup.Kind.LABELS)
+                ? List.of(Objective.MULTI_LABEL)
+                : List.of(Objective.CLASSIFICATION, Objective.MULTI_LABEL, Objective.REGRESSION);
+    if (stated != null) {
+      Usage.require(
+          possible.contains(stated),
+          "--objective is %s but the labels of %s serve %s: leave it out, or name another --label"
+              .formatted(stated, from, possible));
+      return stated;
+    }
+    if (possible.size() == 1) {
+      return possible.get(0);
+    }
+    if (labels().anyMatch(label -> label.matches("(?s)\\[.*]|.*[;|].*"))) {
+      return Objective.MULTI_LABEL;
+    }
+    return areQuantities() ? Objective.REGRESSION : Objective.CLASSIFICATION;
+  }
+
+  private boolean areQuantities() {
+    double[] values =
+        labels().mapToDouble(label -> Numeral.of(label).value()).distinct().sorted().toArray();
+    return Arrays.stream(values).noneMatch(Double::isNaN)
+        && (Arrays.stream(values).anyMatch(value -> value != Math.rint(value))
+            || (values.length > MOST_CODES && values[values.length - 1] > values.length));
+  }
+
+  /** Each label of each text that may have several. */
+  Stream<String> labelSets() {
+    return Stream.concat(
+        texts().flatMap(text -> text.markup().labels().stream()),
+        labels().flatMap(cell -> TargetReader.labelsIn(cell).stream()));
+  }
+
+  /** Whether the tags mark entities, and are not such as parts of speech. */
+  boolean marksEntities() {
+    return texts()
+        .anyMatch(
+            text ->
+                text.words().isEmpty() || text.markup().labels().stream().anyMatch(Tag::isEvident));
+  }
+
+  /** The entity types, or the tags that mark none. */
+  List<String> types() {
+    Map<String, Long> types =
+        texts()
+            .flatMap(
+                text ->
+                    text.markup().labels().stream()
+                        .map(label -> text.words().isEmpty() ? label : Tag.of(label).type()))
+            .filter(type -> !type.isEmpty() && !type.equals(Tag.OUTSIDE))
+            .collect(Collectors.groupingBy(type -> type, TreeMap::new, Collectors.counting()));
+    Usage.require(
+        !types.isEmpty(),
+        from + " has no entity: give texts with tags such as B-PER, or with spans");
+    Usage.require(
+        !types.keySet().stream().allMatch(type -> Numeral.of(type).isNumber()),
+        from
+            + " has numbers for tags: name them by data.labels in the file of --config, such as {0: O, 1: B-PER, 2: I-PER}");
+    return JobDraft.values(types);
+  }
+
+  /** Mean and deviation of a number, rounded because every site sees them. */
+  String scaling() {
+    labels()
+        .filter(label -> Float.isNaN(TargetReader.numberIn(label)))
+        .findFirst()
+        .ifPresent(
+            label -> {
+              throw UserErrorException.usage(
+                  "%s has the label %s, which is not plainly a number: write it like 1234.5"
+                      .formatted(from, OneLine.of(label)));
+            });
+    double[] values = labels().mapToDouble(TargetReader::numberIn).toArray();
+    double mean = Arrays.stream(values).average().orElse(0);
+    double variance =
+        Arrays.stream(values).map(value -> (value - mean) * (value - mean)).average().orElse(0);
+    Usage.require(
+        variance > 0, "the labels of " + from + " are all the same: name another --label");
+    BigDecimal deviation = BigDecimal.valueOf(Math.sqrt(variance)).round(new MathContext(2));
+    return "{mean: %s, deviation: %s}"
+        .formatted(
+            BigDecimal.valueOf(mean)
+                .setScale(deviation.scale(), RoundingMode.HALF_UP)
+                .toPlainString(),
+            deviation.toPlainString());
+  }
+}

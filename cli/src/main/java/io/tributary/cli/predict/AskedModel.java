@@ -1,0 +1,72 @@
+package io.tributary.cli.predict;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.Json;
+import io.tributary.training.hub.Hub;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.BaseTokenizers;
+import io.tributary.training.tokens.TextTokenizer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * The model that {@code --model} names: one of ours, or a Hugging Face model with its trained head.
+ */
+record AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
+  static AskedModel at(Path path) {
+    if (!isHuggingFace(path)) {
+      ModelDirectory directory = new ModelDirectory(path);
+      ModelDescription description = directory.description();
+      return new AskedModel(path, description, () -> directory.weights(description));
+    }
+    JobSpec job =
+        JobFiles.fromYaml(
+            "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: head-only}}}"
+                .formatted(Json.of(path.toString())),
+            Path.of(""),
+            "--model");
+    ModelConfig config = job.modelConfig();
+    // The trained tensors of a base model are changes to it, and these begin at 0.
+    return new AskedModel(
+        path,
+        ModelDescription.of(job.name(), 0, config.base().digest(), config)
+            .naming(job.data().classes()),
+        () -> InitialWeights.create(config.layout(), job.seed()));
+  }
+
+  /** A mistyped path within a directory that exists is not sent to the hub. */
+  private static boolean isHuggingFace(Path path) {
+    return Files.exists(path)
+        ? Files.exists(path.resolve("config.json"))
+            && !Files.exists(path.resolve(ModelDirectory.DESCRIPTION_FILE))
+        : Hub.isName(path.toString()) && !Files.exists(path.getName(0));
+  }
+
+  /** The names of its answers; none for a number. */
+  List<String> classes() {
+    if (Objective.of(description.config()) == Objective.REGRESSION) {
+      return List.of();
+    }
+    if (description.table() != null) {
+      return description.table().label().classes();
+    }
+    return description.classes() != null
+        ? description.classes()
+        : IntStream.range(0, description.textConfig().head().classes())
+            .mapToObj(Integer::toString)
+            .toList();
+  }
+
+  TextTokenizer openTokenizer() {
+    return BaseTokenizers.open(
+        description.textConfig(), path.resolve(ModelDirectory.TOKENIZER_FILE));
+  }
+}
