@@ -418,6 +418,11 @@ public record UpdateExplanation(
             "and with which probability, in %d steps and in steps of 1/64 or more of its log-odds.",
             AnswerSums.STEPS);
         line(out, "Of a number: the sums of labels and squares.");
+        line(out, "Of a number for a text also: the sums of answers and squares.");
+        line(
+            out,
+            "Of entities or several labels, in place of all that: of each type or label, how many there are,");
+        line(out, "were predicted, and were right; and how many words or texts were right.");
         line(out, "Of a language model with evaluate.target-accuracy: how many it had right.");
       }
     }

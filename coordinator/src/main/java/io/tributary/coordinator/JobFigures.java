@@ -7,7 +7,6 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.Sheet;
@@ -85,6 +84,12 @@ final class JobFigures {
             ? "held-out loss of round " + kept.get().round()
             : "held-out loss",
         kept.map(record -> record.heldOut().loss()).orElse(null),
+        "F1",
+        scores.map(Scores::f1).orElse(null),
+        "precision",
+        scores.map(Scores::precision).orElse(null),
+        "recall",
+        scores.map(Scores::recall).orElse(null),
         "accuracy",
         job.protectsRecords() ? "not reported: private" : scores.map(Scores::accuracy).orElse(null),
         "AUC",
@@ -100,12 +105,12 @@ final class JobFigures {
   static Double score(RoundRecord record) {
     return Optional.ofNullable(record.heldOut())
         .map(RoundRecord.HeldOut::scores)
-        .map(scores -> scores.rmse() == null ? scores.accuracy() : scores.rmse())
+        .map(Scores::headline)
         .orElse(null);
   }
 
   static String scoreName(JobSpec job) {
-    return job.objective() == Objective.REGRESSION ? "RMSE" : "accuracy";
+    return Scores.headlineName(job.objective());
   }
 
   Section rounds(List<RoundRecord> listed) {

@@ -145,13 +145,20 @@ final class JobReport {
                   count,
                   report.exampleCount(),
                   report.loss(),
-                  scores.map(Scores::accuracy).orElse(null),
+                  scores.map(Scores::headline).orElse(null),
                   scores.map(Scores::auc).orElse(null),
                   troubles.get(name)));
         });
     return new Sheet.Table(
         "Sites",
-        List.of("site", "updates", "held-out examples", "loss", "accuracy", "AUC", "last trouble"),
+        List.of(
+            "site",
+            "updates",
+            "held-out examples",
+            "loss",
+            JobFigures.scoreName(row.spec()),
+            "AUC",
+            "last trouble"),
         sites);
   }
 

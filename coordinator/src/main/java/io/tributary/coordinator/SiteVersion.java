@@ -29,6 +29,7 @@ record SiteVersion(List<String> capabilities) {
                     job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
                     job.masksUpdates() ? Caller.MASKED_SUMS : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
+                    job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     job.model().base() != null && job.model().base().chatFormat() != null
                         ? Caller.CHAT
                         : null)

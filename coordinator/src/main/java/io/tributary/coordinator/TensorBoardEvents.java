@@ -64,6 +64,7 @@ final class TensorBoardEvents {
                 scalar.accept("held-out/accuracy", scores.accuracy());
                 scalar.accept("held-out/auc", scores.auc());
                 scalar.accept("held-out/macro-f1", scores.macroF1());
+                scalar.accept("held-out/f1", scores.f1());
                 scalar.accept("held-out/rmse", scores.rmse());
               });
       scalar.accept("round/updates", JobFigures.updates(record));

@@ -324,10 +324,14 @@ public final class JoinCommand extends Verb {
         found ->
             say(
                 "columns",
-                "taken as texts: client.yaml gets data.text: %s and %s"
-                    .formatted(
-                        TextColumns.TEXT,
-                        found.label() == null ? "no data.label" : "data.label: " + found.label())));
+                found.text() == null
+                    ? "taken as words with tags: client.yaml gets data.format: conll"
+                    : "taken as texts: client.yaml gets data.text: %s and %s"
+                        .formatted(
+                            String.join(", ", found.text()),
+                            found.label() == null
+                                ? "no data.label"
+                                : "data.label: " + found.label())));
     return texts.orElse(stated);
   }
 

@@ -170,16 +170,8 @@ final class JobTexts {
             .findFirst()
             .orElse(scored.get(scored.size() - 1));
     Scores all = shown.heldOut().scores();
-    String heads = Scores.heads(all.rmse() == null);
-    out.printf(
-        "%n%s%n%5s%s%n",
-        all.rmse() == null
-            ? "held-out: higher is better; majority: the accuracy of always giving the most"
-                + " frequent answer"
-            : "held-out: lower RMSE and higher R^2 are better; of mean: the RMSE of always"
-                + " answering the mean",
-        "round",
-        heads);
+    String heads = all.heads();
+    out.printf("%n%s%n%5s%s%n", "held-out: " + all.legend(), "round", heads);
     scored.forEach(
         record -> out.printf("%5s%s%n", record.round(), Scores.cells(record.heldOut().scores())));
     out.printf("%n%-24s %9s %9s%s%n", "model of round " + shown.round(), "examples", "loss", heads);

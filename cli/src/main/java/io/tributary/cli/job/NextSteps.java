@@ -106,7 +106,11 @@ public final class NextSteps {
 
   private static String use(ModelConfig config, Path models, String reading) {
     String model = " --model " + word(shown(models));
-    if (config instanceof TableConfig || Objective.of(config) == Objective.CLASSIFICATION) {
+    if (Objective.of(config) == Objective.TOKEN_CLASSIFICATION) {
+      return "predict" + model + " --data new.txt";
+    }
+    if (config instanceof TableConfig
+        || (config instanceof TextModelConfig text && !text.head().languageModel())) {
       return "predict"
           + model
           + reading

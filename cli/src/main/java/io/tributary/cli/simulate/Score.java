@@ -19,7 +19,9 @@ public enum Score {
   /** The same if each site always gave the more frequent answer of its held-out rows. */
   SITE_MAJORITY,
   /** Until {@code evaluate.target-accuracy} was reached. */
-  ROUNDS;
+  ROUNDS,
+  /** Of entities, or of several labels for a text. */
+  F1;
 
   /** Of one evaluation; null if it has none. */
   Double of(RoundRecord.HeldOut judged) {
@@ -32,6 +34,7 @@ public enum Score {
       case RMSE -> all == null ? null : all.rmse();
       case SITE_ACCURACY -> ofSites(judged, Scores::accuracy);
       case SITE_MAJORITY -> ofSites(judged, Scores::majorityAccuracy);
+      case F1 -> all == null ? null : all.f1();
       case ROUNDS -> null;
     };
   }

@@ -112,7 +112,7 @@ final class SweepCommand extends Verb {
                     .thenComparingDouble(each -> each.badness(Score.LOSS)))
             .toList();
     List<Score> shown =
-        Stream.of(score, Score.ROUNDS, Score.LOSS, Score.ACCURACY, Score.RMSE)
+        Stream.of(score, Score.ROUNDS, Score.LOSS, Score.F1, Score.ACCURACY, Score.RMSE)
             .distinct()
             .filter(each -> ranked.stream().anyMatch(trials -> trials.has(each)))
             .toList();

@@ -33,6 +33,9 @@ public record Caller(
   /** The same for a base model with a chat format. */
   public static final String CHAT = "chat/1";
 
+  /** The same for entities, pairs of texts, several labels and numbers. */
+  public static final String TEXT_TASKS = "text-tasks/1";
+
   /** The site reads jobs that say {@code task} as well as those that say {@code objective}. */
   public static final String TASK_JOBS = "task-jobs/1";
 
@@ -44,7 +47,7 @@ public record Caller(
 
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
-      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, CHAT, TASK_JOBS);
+      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, CHAT, TEXT_TASKS, TASK_JOBS);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
@@ -62,6 +65,7 @@ public record Caller(
           MASKED_SUMS,
           BASE_MODELS,
           CHAT,
+          TEXT_TASKS,
           TASK_JOBS,
           JOB_NEWS,
           CONSENT,

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
 import io.tributary.common.page.CsvCells;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
@@ -55,15 +57,18 @@ final class RoundTables {
   /**
    * Writes both files from the ledger's records.
    *
-   * @param scored whether the job has more than a loss
+   * @param job whose scores get columns
    * @param records JSON of each, in order
    * @param lines takes a line of each record
    */
   static RoundTables open(
-      boolean scored, Path csv, Path jsonLines, List<String> records, List<RoundLine> lines)
+      JobSpec job, Path csv, Path jsonLines, List<String> records, List<RoundLine> lines)
       throws IOException {
     RoundTables tables = new RoundTables(csv, jsonLines);
+    boolean scored = job.countsRightTokens() || !Scores.heads(job.objective()).isEmpty();
     tables.columns.addAll(scored ? SCORES : List.of());
+    tables.columns.addAll(
+        job.readsAnnotations() ? List.of("f1", "precision", "recall", "pearson") : List.of());
     tables.columns.add(
         "heldOutNatsPerByte"); // heldOutLoss by its old name, last so that no column moves
 

@@ -11,7 +11,6 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
-import io.tributary.common.job.Scores;
 import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.model.BaseFiles;
@@ -162,13 +161,7 @@ public final class Simulation {
         Ledger ledger = SqliteLedger.open(home.ledger(), home.path())) {
       Optional<JobRow> known = ledger.jobs().stream().findFirst();
       List<String> records = known.map(run -> ledger.records(run.runId())).orElse(List.of());
-      RoundTables tables =
-          RoundTables.open(
-              job.countsRightTokens() || !Scores.heads(job.objective()).isEmpty(),
-              out.csv(),
-              out.jsonLines(),
-              records,
-              lines);
+      RoundTables tables = RoundTables.open(job, out.csv(), out.jsonLines(), records, lines);
       for (String json : records) {
         best.add(Json.MAPPER.readValue(json, RoundRecord.class));
       }

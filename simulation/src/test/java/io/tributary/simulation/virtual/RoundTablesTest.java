@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,7 +42,12 @@ class RoundTablesTest {
 
   private RoundTables open(List<String> records, List<RoundLine> lines) throws IOException {
     return RoundTables.open(
-        false, directory.resolve("rounds.csv"), directory.resolve("rounds.jsonl"), records, lines);
+        JobSpec.fromYaml(
+            "{name: a, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 0.1, batch-size: 1, steps: 1}, round: {cohort: 1}}"),
+        directory.resolve("rounds.csv"),
+        directory.resolve("rounds.jsonl"),
+        records,
+        lines);
   }
 
   @Test
