@@ -128,6 +128,9 @@ interface ClientStorage {
   /** Keeps the {@link SumTerms} of a masked order. */
   default void keepSumTerms(TaskOrder order) throws IOException {}
 
+  /** Holds a task of an analysis to its {@link FrozenRows}. */
+  default void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {}
+
   /** What keeps the finished models; empty if none are kept. */
   default Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {
     return Optional.empty();

@@ -540,7 +540,8 @@ final class ClientTasks {
             Math.min(lastTerms.job().rounds(), task.id.round() + buffered.maxStaleness());
       }
       Layout layout = order.terms().job().updateLayout();
-      boolean partlyFrozen = layout.trainableCount() < layout.parameterCount();
+      boolean partlyFrozen =
+          layout.trainableCount() < layout.parameterCount() || lastTerms.job().analysis() != null;
       ModelDownload download =
           storage.receive(
               model, partlyFrozen, () -> agentThread.execute(() -> modelReceived(task)));
@@ -937,6 +938,7 @@ final class ClientTasks {
 
   /** A job is over: its task goes, unless the update may have been counted. */
   void jobEnded(String run, String reason, boolean completed) {
+    training.analyses.ended(run);
     if (late != null && late.id.runId().equals(run)) {
       dropLate(reason);
     }

@@ -13,6 +13,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.MaskedRound;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
@@ -36,6 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +62,7 @@ final class ClientTraining {
   private final ClientStorage storage;
   private final CrashPoint crash;
   private final SitePolicy policy;
+  final OpenAnalyses analyses;
 
   ClientTraining(
       SiteName site,
@@ -68,6 +71,7 @@ final class ClientTraining {
       CrashPoint crash,
       SitePolicy policy) {
     this.policy = policy;
+    this.analyses = new OpenAnalyses(trainer, policy, storage);
     this.site = site;
     this.trainer = trainer;
     this.storage = storage;
@@ -79,6 +83,9 @@ final class ClientTraining {
     UpdateTerms terms = order.terms();
     // The coordinator hears at once that work has begun, not with the first step that is done.
     control.progress(0, terms.plan().steps() * terms.job().passes());
+    if (terms.job().analysis() != null) {
+      return sum(order, weights(model), control);
+    }
     if (order.masking() != null) {
       storage.keepSumTerms(order);
     }
@@ -104,6 +111,21 @@ final class ClientTraining {
             within(masks, order),
             content(order, masks, made.values(), made.note()),
             order.oldMetrics() ? TaskJobs.oldMetrics(made.metrics()) : made.metrics());
+    crash.reached(CrashMoment.OUTBOX_WRITTEN);
+    return ready;
+  }
+
+  /** Puts a round's sums of an analysis into the outbox. */
+  private ReadyUpdate sum(TaskOrder order, float[] state, TaskControl control) throws IOException {
+    long[] values = analyses.of(order).answer(site, order.id().round(), state);
+    MaskedRound masks = order.masking() == null ? null : masks(order, state);
+    control.progress(1, 1);
+    crash.reached(CrashMoment.UPDATE_TRAINED);
+    ReadyUpdate ready =
+        storage.put(
+            within(masks, order),
+            out -> writeSummed(order, masks, LongStream.of(values).iterator()::nextLong, out),
+            Map.of());
     crash.reached(CrashMoment.OUTBOX_WRITTEN);
     return ready;
   }
@@ -161,33 +183,48 @@ final class ClientTraining {
           job.maskFormat()
               .count(values, order.terms().weight(), job.seed(), site.value(), order.id().round());
       try {
-        if (masks == null && storage.isSimulated()) {
-          MaskedRound.leaveOut(counted, values.length, out);
-        } else {
-          masks.mask(
-              order.masking().key(),
-              job.maskFormat(),
-              counted,
-              values.length,
-              order.masking().secrets(),
-              out);
-        }
-      } catch (IllegalStateException e) {
-        // The log's last entry may reach a straggler before the outcome of its task does.
-        if (masks != null && order.masking().key().isDestroyed()) {
-          throw new TaskRefusedException("the run has ended while this site trained", e);
-        }
-        throw e;
+        writeSummed(order, masks, counted, out);
       } finally {
         Arrays.fill(values, 0);
       }
     };
   }
 
+  private void writeSummed(
+      TaskOrder order, MaskedRound masks, LongSupplier counted, OutputStream out)
+      throws IOException {
+    JobSpec job = order.terms().job();
+    SummedValues values = SummedValues.of(job, order.id().round());
+    try {
+      if (masks == null && (storage.isSimulated() || !job.masksUpdates())) {
+        MaskedRound.leaveOut(counted, values.count(), out);
+      } else {
+        masks.mask(
+            order.masking().key(),
+            values.format(),
+            counted,
+            values.count(),
+            order.masking().secrets(),
+            out);
+      }
+    } catch (IllegalStateException e) {
+      // The log's last entry may reach a straggler before the outcome of its task does.
+      if (masks != null && order.masking().key().isDestroyed()) {
+        throw new TaskRefusedException("the run has ended while this site trained", e);
+      }
+      throw e;
+    }
+  }
+
   /** Evaluates the model on held-out data. */
   LocalEvaluation evaluate(TaskOrder order, ModelDownload model, TaskControl control)
       throws IOException {
     UpdateTerms terms = order.terms();
+    if (terms.job().analysis() != null) { // its round 0 only asks whether the site takes part
+      control.progress(0, 0);
+      var unusedOrRefused = analyses.of(order);
+      return new LocalEvaluation(0, 1);
+    }
     if (!policy.lets(SitePolicy.LOSS) && !terms.job().asksStatistics()) {
       throw new TaskRefusedException(
           "this site's policy.metrics lets no " + SitePolicy.LOSS + " leave");

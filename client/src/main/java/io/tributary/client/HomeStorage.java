@@ -266,6 +266,12 @@ final class HomeStorage implements ClientStorage {
   private record Scan(long bytes, Map<Digest, String> maskedBases) {}
 
   @Override
+  public void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {
+    FrozenRows.require(
+        home.analyses(), order, rows, run -> !policy.repeatMasked() && receipts.has(run, 1));
+  }
+
+  @Override
   public void keepSumTerms(TaskOrder order) throws IOException {
     SumTerms.of(order).keep(home.sumTerms(order.id().runId()));
   }

@@ -294,7 +294,7 @@ public final class PrivacyAccount {
 
   /** Whether a job is this account's matter: all are at a site with a budget. */
   boolean governs(JobSpec job) {
-    return (budget != null && !job.asksStatistics())
+    return (budget != null && !job.asksStatistics() && job.analysis() == null)
         || job.protectsRecords(); // of those, the policy decides
   }
 

@@ -241,6 +241,9 @@ public final class SharedMemory implements ClientStorage {
    * refuse it.
    */
   public static LocalPlan plan(SiteName site, JobSpec job, LocalTrainer trainer) {
+    if (job.analysis() != null) {
+      return SiteAnalysis.PLAN;
+    }
     if (!job.protectsRecords()) {
       return trainer.plan(job);
     }

@@ -105,6 +105,11 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     return models.resolveSibling("sums").resolve(run + ".json");
   }
 
+  /** Where the {@link FrozenRows} of each run are kept. */
+  Path analyses() {
+    return models.resolveSibling("analyses");
+  }
+
   /** Where a job's {@code scale: site} is kept. */
   Path scaling(String run) {
     return models.resolveSibling("scaling").resolve(run + ".json");

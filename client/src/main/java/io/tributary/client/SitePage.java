@@ -208,7 +208,7 @@ final class SitePage implements PageServer.Subject {
     Map<String, Cell> facts =
         last.map(
                 terms ->
-                    terms.job().asksStatistics()
+                    terms.job().asksStatistics() || terms.job().analysis() != null
                         ? facts(
                             "for job",
                             terms.job().name(),

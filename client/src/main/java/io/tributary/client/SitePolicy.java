@@ -13,6 +13,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.store.Sha256;
@@ -61,7 +62,14 @@ import java.util.stream.Stream;
  * @param approval whether a person has to approve each job
  * @param statistics whether they are given; default: unless a budget, max-epsilon, least-sum,
  *     models or metrics restricts what leaves
- * @param leastCell fewest records in a count of statistics; default 10
+ * @param leastCell fewest records in a count of statistics or of an analysis; default 10
+ * @param analyses the only methods that are answered; default: all, where statistics are given
+ * @param pooledCells whether the coordinator is trusted to apply the disclosure rules to masked
+ *     sums; default false
+ * @param unmaskedHistograms whether sums that may be of single rows leave without masks; default
+ *     false
+ * @param maxBaseBytes largest model with its base model; default: max-model-bytes if that is
+ *     stated, else 8 GiB
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -82,7 +90,11 @@ public record SitePolicy(
     @JsonFormat(with = JsonFormat.Feature.ACCEPT_SINGLE_VALUE_AS_ARRAY) List<String> quietHours,
     Approval approval,
     Boolean statistics,
-    Integer leastCell) {
+    Integer leastCell,
+    List<AnalysisRules.Method> analyses,
+    Boolean pooledCells,
+    Boolean unmaskedHistograms,
+    Long maxBaseBytes) {
   static final String NO_STATISTICS =
       "statistics have no noise and no masks, and epsilon does not cover them: this site gives them only with policy.statistics: true";
   static final String LOSS = "held-out-loss";
@@ -117,6 +129,53 @@ public record SitePolicy(
   private static final long MOST_MODEL_BYTES = 8 * GIB;
   private static final long MOST_STEPS = 1_000_000_000_000L;
 
+  /** A policy that says nothing of analyses. */
+  public SitePolicy(
+      Long maxModelBytes,
+      Long maxStepsPerTask,
+      Boolean oneClass,
+      List<String> columns,
+      String trustedSites,
+      Integer leastSum,
+      Boolean repeatMasked,
+      List<String> jobs,
+      List<String> models,
+      Integer maxRounds,
+      Long maxBytes,
+      Double maxHours,
+      Integer leastCohort,
+      Double maxEpsilon,
+      List<String> metrics,
+      List<String> quietHours,
+      Approval approval,
+      Boolean statistics,
+      Integer leastCell) {
+    this(
+        maxModelBytes,
+        maxStepsPerTask,
+        oneClass,
+        columns,
+        trustedSites,
+        leastSum,
+        repeatMasked,
+        jobs,
+        models,
+        maxRounds,
+        maxBytes,
+        maxHours,
+        leastCohort,
+        maxEpsilon,
+        metrics,
+        quietHours,
+        approval,
+        statistics,
+        leastCell,
+        null,
+        null,
+        null,
+        null);
+  }
+
   /** A policy of bounds alone. */
   public SitePolicy(Long maxModelBytes, Long maxStepsPerTask) {
     this(
@@ -146,6 +205,7 @@ public record SitePolicy(
     approval = approval == null ? Approval.AUTOMATIC : approval;
     leastCell = leastCell == null ? 10 : leastCell;
     positive("least-cell", leastCell);
+    analyses = analyses == null ? null : analyses.stream().toList();
     jobs = words(jobs);
     models = words(models);
     metrics = words(metrics);
@@ -168,8 +228,13 @@ public record SitePolicy(
       Checks.atLeast("policy.least-sum", leastSum, PrivacyRules.FEWEST_MEMBERS);
     }
     columns = columns == null ? null : columns.stream().toList();
+    maxBaseBytes =
+        maxBaseBytes != null
+            ? maxBaseBytes
+            : Objects.requireNonNullElse(maxModelBytes, MOST_MODEL_BYTES);
     maxModelBytes = maxModelBytes == null ? GIB : maxModelBytes;
     Checks.range("policy.max-model-bytes", maxModelBytes, 1, MOST_MODEL_BYTES);
+    Checks.range("policy.max-base-bytes", maxBaseBytes, 1, MOST_MODEL_BYTES);
     maxStepsPerTask = maxStepsPerTask == null ? 10_000_000L : maxStepsPerTask;
     Checks.range("policy.max-steps-per-task", maxStepsPerTask, 1, MOST_STEPS);
   }
@@ -180,20 +245,18 @@ public record SitePolicy(
    * io.tributary.common.model.TransformerConfig#MAX_LAYERS}.
    */
   Optional<String> objectionToModel(JobSpec job) {
-    if (columns != null && (job.asksStatistics() || job.data().features() != null)) {
-      List<String> others =
-          (job.asksStatistics()
-                  ? job.data().columns().stream().map(Statistics.Column::name)
-                  : Stream.concat(
-                      job.data().features().stream().map(Feature::name),
-                      Stream.of(job.data().label().name())))
-              .filter(name -> !columns.contains(name))
-              .toList();
+    if (columns != null) {
+      List<String> others = columnsOf(job).filter(name -> !columns.contains(name)).toList();
       if (!others.isEmpty()) {
         return Optional.of("this site's policy.columns does not allow " + others);
       }
     }
-    long bytes = modelBytes(job) + (job.model().base() == null ? 0 : job.model().base().bytes());
+    long bytes = modelBytes(job);
+    if (job.model().base() != null && bytes + job.model().base().bytes() > maxBaseBytes) {
+      return Optional.of(
+          "the model has %s bytes with its base model, but this site's policy.max-base-bytes, or else its policy.max-model-bytes, is %s"
+              .formatted(bytes + job.model().base().bytes(), maxBaseBytes));
+    }
     return bytes > maxModelBytes
         ? Optional.of(
             "the model has %s bytes but this site's policy.max-model-bytes is %s"
@@ -201,15 +264,30 @@ public record SitePolicy(
         : objectionToSum(job).or(() -> objectionToTerms(job));
   }
 
+  private static Stream<String> columnsOf(JobSpec job) {
+    if (job.analysis() != null) {
+      return job.analysis().variables().stream().map(AnalysisRules.Variable::name);
+    }
+    if (job.asksStatistics()) {
+      return job.data().columns().stream().map(Statistics.Column::name);
+    }
+    return job.data().features() == null
+        ? Stream.empty()
+        : Stream.concat(
+            job.data().features().stream().map(Feature::name),
+            Stream.of(job.data().label().name()));
+  }
+
   private Optional<String> objectionToTerms(JobSpec job) {
     String why = null;
+    boolean trains = !job.asksStatistics() && job.analysis() == null;
     ExternalConfig external = job.model().external();
     if (jobs != null && !allows(jobs, job.name(), List.of(Sha256.hex(job.toJson())))) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
     } else if (job.asksStatistics() && !givesStatistics()) {
       why = NO_STATISTICS;
     } else if (models != null
-        && !job.asksStatistics()
+        && trains
         && !allows(
             models,
             Objects.toString(job.model().preset(), ""),
@@ -226,13 +304,15 @@ public record SitePolicy(
           "a round may close with %d updates (round.quorum) but this site's policy.least-cohort is %d"
               .formatted(job.round().quorum(), leastCohort);
     } else if (maxEpsilon != null
-        && !job.asksStatistics()
+        && trains
         && !(job.protectsRecords() && job.privacy().epsilon() <= maxEpsilon)) {
       why =
           "this site's policy.max-epsilon is %s: state privacy.protect: record, and no larger epsilon"
               .formatted(maxEpsilon);
     }
-    return Optional.ofNullable(why).or(() -> objectionToUpdates(job, job.rounds()));
+    return Optional.ofNullable(why)
+        .or(() -> AnalysisPolicy.objection(this, job))
+        .or(() -> objectionToUpdates(job, job.rounds()));
   }
 
   /** Why this site will not make so many updates for one job, if so. */

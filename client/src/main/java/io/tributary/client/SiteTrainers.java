@@ -2,8 +2,12 @@ package io.tributary.client;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteStatistics;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableColumns;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessTrainer;
 import io.tributary.client.process.TorchTrainer;
@@ -47,6 +51,7 @@ public final class SiteTrainers implements LocalTrainer {
 
   private final LocalTrainer texts;
   private LocalTrainer statistics;
+  private DataSource source;
   private final Map<String, LocalTrainer> byProgram;
 
   /**
@@ -105,6 +110,7 @@ public final class SiteTrainers implements LocalTrainer {
                 engine.threads(),
                 config.homePath().resolve(EXCHANGE));
     SiteTrainers all = new SiteTrainers(texts, byProgram);
+    all.source = config.data();
     all.statistics = new Counting(statistics(config));
     return all;
   }
@@ -181,12 +187,21 @@ public final class SiteTrainers implements LocalTrainer {
 
   @Override
   public void equip(JobSpec job, Path directory) throws IOException {
-    trainer(job).equip(job, directory);
+    if (job.analysis() == null) {
+      trainer(job).equip(job, directory);
+    }
   }
 
   @Override
   public Optional<TableConfig> scaledHere(JobSpec job) {
     return trainer(job).scaledHere(job);
+  }
+
+  @Override
+  public TableColumns columns(JobSpec job) {
+    return source == null || !source.holdsTable()
+        ? LocalTrainer.super.columns(job)
+        : new TableColumns(Table.read(source, DataLimits.standard(), true), null, job.analysis());
   }
 
   private LocalTrainer trainer(JobSpec job) {

@@ -6,6 +6,7 @@ import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.train.ModelTrainer;
@@ -112,6 +113,10 @@ public record TableReport(
     }
     if (job != null && job.asksStatistics()) {
       var unusedOrRefused = UpdateExplanation.of(site, job);
+    } else if (job != null && job.analysis() != null) {
+      TableColumns read = new TableColumns(table, null, job.analysis());
+      problems.addAll(AnalysisExplanation.problems(site, job, read));
+      proposals = read.proposals();
     } else if (job != null && (job.protectsRecords() || site.privacy() != null)) {
       problems.addAll(TaskAdmission.privateFindings(site, job, new SiteData(table, null)));
       if (job.modelConfig()

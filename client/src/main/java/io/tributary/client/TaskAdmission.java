@@ -159,6 +159,9 @@ final class TaskAdmission {
           "the offered model has %s bytes but the job's layout has %s"
               .formatted(model.totalBytes(), expected));
     }
+    if (job.analysis() != null) {
+      return new UpdateTerms(job, SiteAnalysis.PLAN, setup.limits());
+    }
     if (account.governs(job)) {
       return new UpdateTerms(
           privateTerms(job, setup.policy(), setup.training(), () -> records(job, trainer), account),
@@ -198,17 +201,19 @@ final class TaskAdmission {
       JobSpec job, SitePolicy policy, SiteTraining training, LocalTrainer trainer) {
     try {
       policy.objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
-      JobSpec here = job.rounds() == 0 ? job : training.chosen(job);
+      JobSpec here = job.rounds() == 0 || job.analysis() != null ? job : training.chosen(job);
       SiteCheck found =
           guarded(
               here,
               () ->
-                  trainer.check(
-                      here,
-                      plan ->
-                          policy
-                              .objectionToSteps(plan.steps() * job.passes())
-                              .ifPresent(TaskAdmission::refuseFor)));
+                  job.analysis() != null
+                      ? SiteAnalysis.check(job, policy, trainer)
+                      : trainer.check(
+                          here,
+                          plan ->
+                              policy
+                                  .objectionToSteps(plan.steps() * job.passes())
+                                  .ifPresent(TaskAdmission::refuseFor)));
       // Two counts that differ by one tell of one person.
       return policy.givesStatistics()
           ? found

@@ -42,6 +42,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -78,6 +79,7 @@ import java.util.stream.Stream;
  * @param jobDigest for {@code policy.jobs}
  * @param modelDigest for {@code policy.models}
  * @param statistics the very answer to a job that asks for them; else null
+ * @param analysis the sums of a job with an analysis; else null
  */
 public record UpdateExplanation(
     String site,
@@ -102,7 +104,60 @@ public record UpdateExplanation(
     List<String> withheld,
     String jobDigest,
     String modelDigest,
-    Statistics statistics) {
+    Statistics statistics,
+    AnalysisExplanation analysis) {
+
+  /** Of a job without an analysis. */
+  public UpdateExplanation(
+      String site,
+      String job,
+      String refusal,
+      List<Tensor> tensors,
+      long updateBytes,
+      String encoding,
+      int chunkBytes,
+      long chunks,
+      List<String> transformations,
+      long exampleCount,
+      long weight,
+      long stepsPerRound,
+      String stepsOrigin,
+      List<String> metrics,
+      long evaluationExamples,
+      List<Message> messages,
+      List<String> staysHome,
+      List<String> privacy,
+      List<String> masks,
+      List<String> withheld,
+      String jobDigest,
+      String modelDigest,
+      Statistics statistics) {
+    this(
+        site,
+        job,
+        refusal,
+        tensors,
+        updateBytes,
+        encoding,
+        chunkBytes,
+        chunks,
+        transformations,
+        exampleCount,
+        weight,
+        stepsPerRound,
+        stepsOrigin,
+        metrics,
+        evaluationExamples,
+        messages,
+        staysHome,
+        privacy,
+        masks,
+        withheld,
+        jobDigest,
+        modelDigest,
+        statistics,
+        null);
+  }
 
   /**
    * One tensor of an update.
@@ -177,6 +232,9 @@ public record UpdateExplanation(
       SiteConfig config, LocalTrainer trainer, JobSpec job, WireLimits limits, Clock clock) {
     TlsMaterial identity = config.tls().load(clock);
     SiteName name = identity.site();
+    if (job.analysis() != null) {
+      return ofAnalysis(identity, config.policy(), trainer, job, limits);
+    }
     if (job.asksStatistics()) {
       return Kinds.with(
           of(name, config.policy(), config.training(), trainer, job, limits),
@@ -189,6 +247,44 @@ public record UpdateExplanation(
             : of(name, config.policy(), config.training(), trainer, job, limits),
         "masks",
         masks(identity, config.policy(), job));
+  }
+
+  private static UpdateExplanation ofAnalysis(
+      TlsMaterial identity,
+      SitePolicy policy,
+      LocalTrainer trainer,
+      JobSpec job,
+      WireLimits limits) {
+    policy
+        .objectionToModel(job)
+        .ifPresent(
+            why -> {
+              throw new TaskRefusedException(why);
+            });
+    SiteAnalysis<?> here = SiteAnalysis.open(job, policy, SiteAnalysis.read(job, trainer));
+    Map<String, Object> parts =
+        Kinds.parameters(
+            explained(
+                identity.site(),
+                job,
+                policy,
+                SiteTraining.AS_THE_JOB_SAYS,
+                new UpdateTerms(job, SiteAnalysis.PLAN, limits),
+                here.refusal().orElse(null),
+                null));
+    parts.putAll(
+        Map.of(
+            "tensors",
+            List.of(),
+            "transformations",
+            List.of(),
+            "encoding",
+            "whole numbers of 40 bits",
+            "masks",
+            masks(identity, policy, job),
+            "analysis",
+            AnalysisExplanation.of(job, here)));
+    return Kinds.create(UpdateExplanation.class, parts);
   }
 
   private static List<String> masks(TlsMaterial identity, SitePolicy policy, JobSpec job) {
@@ -224,7 +320,9 @@ public record UpdateExplanation(
             : "members: %s; %d of them open a sum"
                 .formatted(String.join(", ", members), Members.threshold(members.size(), job)),
         "members learn the names of the contributors",
-        "weight, metrics and evaluations are not masked",
+        job.analysis() == null
+            ? "weight, metrics and evaluations are not masked"
+            : "a refusal is not masked",
         "aggregation.max-share and aggregation.max-norm-ratio are off: nobody sees a site that"
             + " lies",
         String.format(
@@ -371,6 +469,9 @@ public record UpdateExplanation(
     }
     if (refusal != null) {
       line(out, "\nNothing: this site refuses the job, because %s.\nIf it did not:", refusal);
+    }
+    if (analysis != null) {
+      return out + analysis.text() + "\n" + String.join("\n  ", masks) + "\n";
     }
     line(
         out,

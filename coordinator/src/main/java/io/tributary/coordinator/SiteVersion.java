@@ -28,6 +28,7 @@ record SiteVersion(List<String> capabilities) {
             : Stream.of(
                     job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
                     job.masksUpdates() ? Caller.MASKED_SUMS : null,
+                    job.analysis() != null ? Caller.ANALYSES : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     job.model().base() != null && job.model().base().chatFormat() != null

@@ -211,6 +211,8 @@ final class Sites {
     if (job.modelConfig() instanceof TableConfig table) {
       table.features().forEach(feature -> check.columns().add(feature.name()));
       check.columns().add(table.label().name());
+    } else if (job.analysis() != null) {
+      job.analysis().variables().forEach(variable -> check.columns().add(variable.name()));
     }
     Envelope request =
         Envelope.newBuilder()

@@ -37,6 +37,7 @@ final class ColumnCells {
   private NumberSurvey survey;
   private Set<String> known; // of a private job: the keys of the only spellings that are kept
   private long missing;
+  private double lastNumber;
   private boolean complete = true;
 
   /** How many spellings the columns of one table may keep. */
@@ -70,7 +71,7 @@ final class ColumnCells {
     private NumberStyle style;
     private Spelling inOtherStyle;
     private int cell;
-    private float number;
+    private double number;
     private boolean missing;
     private long count;
   }
@@ -108,8 +109,11 @@ final class ColumnCells {
       spelling = spelling.inOtherStyle;
     }
     Numeral numeral = spelling == null ? Numeral.of(text) : spelling.numeral;
-    float number =
-        spelling != null ? spelling.number : dates == null ? numeral.in(used) : dates.days(text);
+    lastNumber =
+        spelling != null
+            ? spelling.number
+            : dates == null ? numeral.exactlyIn(used) : dates.days(text);
+    float number = (float) lastNumber;
     boolean absent =
         spelling != null
             ? spelling.missing
@@ -134,13 +138,23 @@ final class ColumnCells {
       spelling.numeral = numeral;
       spelling.style = used;
       spelling.cell = FIRST_WORD + spellings.size();
-      spelling.number = absent ? Float.NaN : number;
+      spelling.number = absent ? Double.NaN : lastNumber;
       spelling.missing = absent;
       spelling.inOtherStyle = byText.put(text, spelling);
       spellings.add(spelling);
     }
     spelling.count++;
     return spelling.cell;
+  }
+
+  /**
+   * What a float lacks of the number that was added last: the difference of their bits as doubles.
+   */
+  int lastRemainder() {
+    double rounded = (float) lastNumber;
+    return Math.abs(rounded) >= Float.MIN_NORMAL
+        ? (int) (Double.doubleToRawLongBits(lastNumber) - Double.doubleToRawLongBits(rounded))
+        : 0;
   }
 
   private boolean keeps(String text, float number) {
@@ -167,7 +181,7 @@ final class ColumnCells {
 
   /** The number of a spelling, or NaN. */
   float numberOfWord(int word) {
-    return spellings.get(word).number;
+    return (float) spellings.get(word).number;
   }
 
   /** The number in a cell, or NaN. */

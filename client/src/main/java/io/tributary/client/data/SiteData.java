@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
@@ -277,5 +278,10 @@ public final class SiteData {
   /** Whether the rows of its table are pictures. */
   public boolean holdsPictures() {
     return holdsTable() && table.holdsPictures();
+  }
+
+  /** The table as an analysis reads it. */
+  public TableColumns columns(AnalysisRules rules) {
+    return new TableColumns(table, rows, rules);
   }
 }

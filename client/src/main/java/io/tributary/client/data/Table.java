@@ -116,6 +116,9 @@ public final class Table {
   private final List<Picture> pictures =
       new ArrayList<>(); // by row; then the only column is the label
   private int rows;
+  private boolean exact; // then the remainder of each number follows the line
+  private Table exactCopy; // guarded by this
+
   private long[] recordNames; // of a private job's rows
   private List<Object> lastColumns; // guarded by this
   private Table lastByRecord;
@@ -136,12 +139,24 @@ public final class Table {
    * @throws UserErrorException naming file, line and remedy
    */
   public static Table read(DataSource source, DataLimits limits) {
+    return read(source, limits, false);
+  }
+
+  /** Reads a table, and if it is exact keeps its numbers as doubles, in twice the memory. */
+  public static Table read(DataSource source, DataLimits limits, boolean exact) {
     if (source.completed().format() == DataFormat.IMAGES) {
       Table table = new Table(source, limits, Pass.BY_CELL, null);
       table.readPictures();
       return table;
     }
-    Table table = surveyed(source, limits, empty -> empty::begin);
+    Table table =
+        surveyed(
+            source,
+            limits,
+            empty -> {
+              empty.exact = exact;
+              return empty::begin;
+            });
     if (table.rows == 0) {
       throw Rows.failed(source.path() + " has no rows below its header: give some", null);
     }
@@ -334,7 +349,7 @@ public final class Table {
     header = List.copyOf(names);
     entries = new ColumnEntries(source, names);
     rules = entries;
-    store = new CellStore(source.path(), names.size() + 1, roomBytes);
+    store = new CellStore(source.path(), rowWidth(), roomBytes);
     ColumnCells.Room room = new ColumnCells.Room(names.size() + 1);
     Vocabulary missing = source.statedMissing();
     Map<Integer, DataSource.Column> formats = entries.formats();
@@ -362,13 +377,37 @@ public final class Table {
     if (rows == 0 || !files.lastEntry().getValue().equals(file)) {
       beginFile(file);
     }
-    int[] row = new int[cells.length + 1];
+    int[] row = new int[rowWidth()];
     for (int c = 0; c < cells.length; c++) {
       row[c] = cellsOf(c).add(Words.strip(cells[c]), reader.storesNumber(c), line);
+      if (exact) {
+        row[cells.length + 1 + c] = cellsOf(c).lastRemainder();
+      }
     }
     row[cells.length] = (int) line;
     store.add(row);
     rows++;
+  }
+
+  private int rowWidth() {
+    return (exact ? 2 : 1) * header.size() + 1;
+  }
+
+  /** This table with all digits of its numbers; the files are read again unless it has them. */
+  synchronized Table exact() {
+    if (exactCopy == null) {
+      exactCopy = exact ? this : read(source, limits, true);
+    }
+    return exactCopy;
+  }
+
+  /** The number in one of a row's {@link #cells} of an exact table, or NaN. */
+  double exactNumber(int[] cells, int column) {
+    float rounded = cellsOf(column).number(cells[column]);
+    return Float.isNaN(rounded)
+        ? rounded
+        : Double.longBitsToDouble(
+            Double.doubleToRawLongBits(rounded) + cells[columns.size() + 1 + column]);
   }
 
   private void beginFile(Path file) {

@@ -177,6 +177,19 @@ public final class TableReading {
       return byCode.isEmpty() || Float.isNaN(value) ? value : byCode.getOrDefault(number, value);
     }
 
+    /** The same with all digits, in an exact table. */
+    double exactValue(int[] cells) {
+      float value = value(cells);
+      if (feature.categorical() || !Float.isFinite(value)) {
+        return value;
+      }
+      double written = table.exactNumber(cells, column);
+      // Else the site's file has given the cell its number.
+      return converted((float) written) == value
+          ? written * factor + offset
+          : Double.parseDouble(Float.toString(value));
+    }
+
     /** Counts what a row has here, and says whether that can be used. */
     boolean count(int row, int[] cells) {
       if (column < 0) {
@@ -246,7 +259,7 @@ public final class TableReading {
       return List.copyOf(words.values());
     }
 
-    void addProblems(List<DataProblem> problems) {
+    void addProblems(List<DataProblem> problems, boolean withDropped) {
       if (mistyped.containsKey(feature.name())) {
         problems.add(
             new DataProblem(
@@ -311,7 +324,7 @@ public final class TableReading {
                                 + ".factor in the site's file"
                             : "they are used as they are")));
       }
-      if (dropped > 0) {
+      if (dropped > 0 && withDropped) {
         problems.add(
             new DataProblem(
                 Severity.WARNING,
@@ -403,16 +416,26 @@ public final class TableReading {
    * @param label null where rows need none
    */
   public TableReading(Table table, IntStream rows, List<Feature> features, Label label) {
-    this(table, rows, features, label, null);
+    this(table, rows, features, label == null ? null : label.column(), label != null, null);
+  }
+
+  /** Looks at some rows as an analysis reads them, which has no label. */
+  TableReading(Table table, IntStream rows, List<Feature> columns) {
+    this(table, rows, columns, null, true, null);
   }
 
   /** Looks at some rows, or pictures, as a model reads them. */
   public TableReading(Table table, IntStream rows, TableConfig model) {
-    this(table, rows, model.features(), model.label(), model.image());
+    this(table, rows, model.features(), model.label().column(), true, model.image());
   }
 
   private TableReading(
-      Table table, IntStream rows, List<Feature> features, Label label, ImageSize image) {
+      Table table,
+      IntStream rows,
+      List<Feature> features,
+      Feature label,
+      boolean labelled,
+      ImageSize image) {
     if (image != null && !table.holdsPictures()) {
       throw Rows.failed(
           "the job reads pictures but "
@@ -422,16 +445,14 @@ public final class TableReading {
     }
     this.image = image;
     this.table = table;
-    this.labelled = label != null;
+    this.labelled = labelled;
     this.jobNames =
-        Stream.concat(features.stream(), Stream.ofNullable(label).map(Label::column))
-            .map(Feature::name)
-            .toList();
+        Stream.concat(features.stream(), Stream.ofNullable(label)).map(Feature::name).toList();
     this.mistyped = table.mistyped(jobNames);
     this.fields =
         Stream.concat(
                 features.stream().map(feature -> new Field(feature, false)),
-                Stream.ofNullable(label).map(known -> new Field(known.column(), true)))
+                Stream.ofNullable(label).map(known -> new Field(known, true)))
             .toArray(Field[]::new);
     Set<Integer> read = Stream.of(fields).map(field -> field.column).collect(Collectors.toSet());
     this.unread =
@@ -498,6 +519,18 @@ public final class TableReading {
    */
   public void read(int row, float[] into) {
     convert(table.cells(row), into);
+  }
+
+  /** Some understood rows of an exact table, by column; NaN for a missing value. */
+  List<double[]> exactColumns(int[] rows) {
+    double[][] columns = new double[fields.length][rows.length];
+    for (int i = 0; i < rows.length; i++) {
+      int[] cells = table.cells(rows[i]);
+      for (int f = 0; f < fields.length; f++) {
+        columns[f][i] = fields[f].exactValue(cells);
+      }
+    }
+    return List.of(columns);
   }
 
   private void convert(int[] cells, float[] into) {
@@ -587,8 +620,13 @@ public final class TableReading {
 
   /** All findings, for the site's own eyes. */
   public List<DataProblem> problems() {
+    return problems(true);
+  }
+
+  /** The same, perhaps without the rows that are left out: an analysis reports those itself. */
+  List<DataProblem> problems(boolean withDropped) {
     List<DataProblem> problems = new ArrayList<>();
-    Arrays.stream(fields).forEach(field -> field.addProblems(problems));
+    Arrays.stream(fields).forEach(field -> field.addProblems(problems, withDropped));
     problems.addAll(table.decisions().warnings());
     if (labelled && !table.isByRecord()) {
       problems.addAll(table.entries().strays(jobNames));

@@ -1,5 +1,6 @@
 package io.tributary.client.train;
 
+import io.tributary.client.data.TableColumns;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
@@ -71,6 +72,16 @@ public interface LocalTrainer extends AutoCloseable {
     throw new TaskRefusedException(
         "this site's trainer cannot protect records: nobody here can check the gradients of another"
             + " process or program. Use a model of Tributary's, or a DL4J or SameDiff network");
+  }
+
+  /**
+   * The table as it is now. For a job with an {@code analysis} this is called in place of all
+   * methods above, on any thread.
+   *
+   * @throws TaskRefusedException if this site has none
+   */
+  default TableColumns columns(JobSpec job) {
+    throw new TaskRefusedException("an analysis reads a table, and this site's data is none");
   }
 
   /**

@@ -4,6 +4,7 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.common.config.OneLine;
@@ -226,6 +227,14 @@ public final class ModelTrainer implements LocalTrainer {
     for (Examples part : List.of(examples.training(0, 0), examples.heldOut())) {
       engine.use(job.model().textConfig()).encode(weights, part, progress, each);
     }
+  }
+
+  @Override
+  public synchronized TableColumns columns(JobSpec job) {
+    lookForChanges();
+    SiteData site = (candidate == null ? data : candidate).get(0);
+    requireKind(job, site);
+    return site.columns(job.analysis());
   }
 
   @Override

@@ -1,7 +1,9 @@
 package io.tributary.common.analysis;
 
 import io.tributary.common.analysis.result.Findings;
+import io.tributary.common.model.AnalysisRules;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * A computation that needs nothing of the sites but sums.
@@ -35,7 +37,17 @@ public interface Analysis<S> {
   }
 
   /** What comes of a round. */
-  sealed interface Progress<S> {}
+  sealed interface Progress<S> {
+    /** The same with its state made part of another. */
+    default <T> Progress<T> map(Function<S, T> into) {
+      if (this instanceof Next<S> next) {
+        return new Next<>(into.apply(next.state()));
+      }
+      return this instanceof Done<S> done
+          ? new Done<>(into.apply(done.state()))
+          : new Failed<>(((Failed<S>) this).reason());
+    }
+  }
 
   /** Another round is needed. */
   record Next<S>(S state) implements Progress<S> {}
@@ -47,7 +59,15 @@ public interface Analysis<S> {
   record Failed<S>(String reason) implements Progress<S> {}
 
   /** One kind of sum that leaves a site, for {@code client explain}. */
-  record Release(String when, String what, long numbers) {}
+  record Release(String when, String what, long numbers) {
+    /** What {@link SiteRows#writeCounts} writes in round 1. */
+    public static Release ofRowCounts(AnalysisRules rules) {
+      return new Release(
+          "round 1",
+          "rows used and left out, and each column's missing values",
+          2L + rules.variables().size());
+    }
+  }
 
   /** The job fails if it is not done after so many. */
   int mostRounds();

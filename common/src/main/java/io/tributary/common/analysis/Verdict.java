@@ -1,6 +1,7 @@
 package io.tributary.common.analysis;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What one rule says of some rows.
@@ -37,5 +38,13 @@ public record Verdict(String rule, List<String> breaches) {
     return holds()
         ? "holds: " + rule
         : "BROKEN: " + rule + " (" + String.join("; ", breaches) + ")";
+  }
+
+  /** Why a job with {@code cells: pooled} fails, if one of these is broken. */
+  public static Optional<String> pooledFailure(List<Verdict> verdicts) {
+    return verdicts.stream()
+        .filter(verdict -> !verdict.holds())
+        .findFirst()
+        .map(broken -> "over all sites, a disclosure rule is " + broken.sentence());
   }
 }

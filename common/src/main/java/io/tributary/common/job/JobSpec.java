@@ -21,6 +21,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
@@ -58,6 +59,7 @@ import java.util.regex.Pattern;
  * @param privacy what is promised of each record; default: nothing
  * @param evaluate when and where models are judged; default: after every round, at the sites
  * @param algorithm what sites and coordinator do beyond FedAvg; default: nothing
+ * @param analysis an exact analysis in place of training; rounds and model then follow from it
  */
 @ReadAs(TaskJobs.Reading.class)
 public record JobSpec(
@@ -76,7 +78,8 @@ public record JobSpec(
     Integer stopAfter,
     PrivacyRules privacy,
     EvaluationRules evaluate,
-    AlgorithmRules algorithm) {
+    AlgorithmRules algorithm,
+    AnalysisRules analysis) {
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
@@ -112,6 +115,44 @@ public record JobSpec(
     }
   }
 
+  /** A job without an analysis. */
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Objective objective,
+      ModelSpec model,
+      DataRules data,
+      LocalTraining local,
+      RoundRules round,
+      UpdateRules update,
+      AggregationRules aggregation,
+      ServerRules server,
+      Keep keep,
+      Integer stopAfter,
+      PrivacyRules privacy,
+      EvaluationRules evaluate,
+      AlgorithmRules algorithm) {
+    this(
+        name,
+        seed,
+        rounds,
+        objective,
+        model,
+        data,
+        local,
+        round,
+        update,
+        aggregation,
+        server,
+        keep,
+        stopAfter,
+        privacy,
+        evaluate,
+        algorithm,
+        null);
+  }
+
   /** Plain federated averaging. */
   public JobSpec(
       String name,
@@ -138,6 +179,21 @@ public record JobSpec(
               + " but must have 1 to 63 of a-z 0-9 . _ - and start with a letter or digit");
     }
     seed = seed == null ? 0L : seed;
+    if (analysis != null || objective == Objective.ANALYSIS) {
+      AnalysisJob derived = new AnalysisJob(analysis, round, privacy, seed);
+      rounds = derived.rounds(rounds, model);
+      model = derived.model(model);
+      objective = AnalysisJob.fixed("objective", objective, Objective.ANALYSIS);
+      data = AnalysisJob.fixed("data", data, DataRules.DEFAULT);
+      local = AnalysisJob.fixed("local", local, AnalysisJob.LOCAL);
+      update = AnalysisJob.fixed("update", update, AnalysisJob.UPDATE);
+      aggregation = AnalysisJob.fixed("aggregation", aggregation, AggregationRules.UNBOUNDED);
+      server = AnalysisJob.fixed("server", server, ServerRules.DEFAULT);
+      keep = AnalysisJob.fixed("keep", keep, null);
+      stopAfter = AnalysisJob.fixed("stop-after", stopAfter, null);
+      evaluate = AnalysisJob.fixed("evaluate", evaluate, null);
+      algorithm = AnalysisJob.fixed("algorithm", algorithm, null);
+    }
     boolean counts = objective == Objective.STATISTICS;
     if (counts) { // one evaluation, of a model that nobody reads
       Checks.required(
@@ -165,7 +221,7 @@ public record JobSpec(
     data = data == null ? DataRules.DEFAULT : data;
     model = model.answering(data.classes());
     ModelConfig config = model.config(data);
-    objective = counts ? objective : Objective.of(objective, config);
+    objective = counts || analysis != null ? objective : Objective.of(objective, config);
     data = data.completed(objective, config);
     if (evaluate != null) {
       evaluate.requireFit(objective, data, privacy);
@@ -343,7 +399,8 @@ public record JobSpec(
         stopAfter,
         privacy,
         evaluate,
-        algorithm);
+        algorithm,
+        analysis);
   }
 
   /** The same job with other local training. */
@@ -423,6 +480,9 @@ public record JobSpec(
 
   /** Length of an update's values, and of the algorithm's note behind them. */
   public long updateBytes() {
+    if (analysis != null) {
+      return AnalysisJob.mostAnswerBytes(AnalysisJob.plan(analysis, round, privacy, seed));
+    }
     long values = updateLayout().trainableCount();
     return masksUpdates()
         ? values * MaskFormat.VALUE_BYTES
@@ -502,7 +562,7 @@ public record JobSpec(
 
   /** The metrics that a site may send with its update: declared, explained and sent from here. */
   public List<String> trainingMetrics() {
-    if (protectsRecords()) {
+    if (protectsRecords() || analysis != null) {
       return List.of();
     }
     return objective == Objective.CLASSIFICATION && data.features() == null

@@ -24,7 +24,9 @@ public enum Objective {
   /** Tag each word of a text, which finds its entities. */
   TOKEN_CLASSIFICATION,
   /** Tell all the classes that a text belongs to. */
-  MULTI_LABEL;
+  MULTI_LABEL,
+  /** Sites add up what an exact analysis of their tables needs. */
+  ANALYSIS;
 
   /** The one objective that a model's stack and head can learn. */
   public static Objective of(ModelConfig any) {

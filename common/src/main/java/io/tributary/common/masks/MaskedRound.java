@@ -157,7 +157,10 @@ public record MaskedRound(String run, int round, Digest base, Digest job, Member
     }
   }
 
-  /** Writes the numbers themselves, for a simulation that leaves the masks out. */
+  /**
+   * Writes the numbers themselves, for an analysis without masks and a simulation that leaves them
+   * out.
+   */
   public static void leaveOut(LongSupplier counted, int values, OutputStream out)
       throws IOException {
     write(

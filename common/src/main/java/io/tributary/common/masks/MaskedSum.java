@@ -132,6 +132,15 @@ public final class MaskedSum implements ModelAggregator.Aggregate {
     }
   }
 
+  /** Σm of all values. */
+  public long[] sums() throws IOException {
+    long[] sums = new long[values];
+    for (int i = 0; i < values; i++) {
+      sums[i] = sum(i);
+    }
+    return sums;
+  }
+
   /** Σm of one value. */
   long sum(long index) throws IOException {
     long at = index - index % TILE_VALUES;

@@ -53,7 +53,7 @@ public record AnalysisRules(
   /** What is computed, with the keys that it needs and those that it may have. */
   public enum Method {
     LINEAR("outcome covariates", "offset site-effects confidence"),
-    LOGISTIC("outcome covariates", "offset site-effects confidence"),
+    LOGISTIC("outcome covariates", "site-effects confidence"),
     POISSON("outcome covariates", "exposure offset site-effects confidence"),
     COX("time event covariates", "ties confidence"),
     KAPLAN_MEIER("time event grid", "group confidence"),

@@ -45,9 +45,12 @@ public record Caller(
    */
   public static final String ONLY_TASK_JOBS = "only-task-jobs";
 
+  /** The capability without which a site is not asked for an analysis. */
+  public static final String ANALYSES = "analyses/1";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
-      List.of(PRIVATE_RECORDS, MASKED_SUMS, BASE_MODELS, CHAT, TEXT_TASKS, TASK_JOBS);
+      List.of(PRIVATE_RECORDS, MASKED_SUMS, ANALYSES, BASE_MODELS, CHAT, TEXT_TASKS, TASK_JOBS);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
@@ -63,6 +66,7 @@ public record Caller(
       List.of(
           PRIVATE_RECORDS,
           MASKED_SUMS,
+          ANALYSES,
           BASE_MODELS,
           CHAT,
           TEXT_TASKS,

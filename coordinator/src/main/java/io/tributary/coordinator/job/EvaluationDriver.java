@@ -47,7 +47,13 @@ final class EvaluationDriver extends Phase {
   @Override
   void begin(SortedSet<SiteName> connected) {
     watchProgress();
+    connected.removeIf(site -> !admits(site));
     handle(new RoundEvent.Began(context.now(), connected));
+  }
+
+  @Override
+  boolean admits(SiteName site) {
+    return FrozenSites.isAsked(context.spec(), site);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.ledger.JobRow;
@@ -51,9 +52,12 @@ record JobContext(
   }
 
   /** Length of what a site uploads. */
-  long uploadBytes() {
+  long uploadBytes(int round) {
     return takesTickets
         ? RemoteSum.TICKET_BYTES
-        : spec().updateBytes() + masks.map(known -> known.members().trailerBytes()).orElse(0);
+        : (spec().analysis() == null
+                ? spec().updateBytes()
+                : SummedValues.of(spec(), round).bytes())
+            + masks.map(known -> known.members().trailerBytes()).orElse(0);
   }
 }

@@ -9,6 +9,7 @@ import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SiteVerifier;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.StatementException;
@@ -35,6 +36,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -132,13 +134,20 @@ public final class JobMasks {
         .toList();
   }
 
-  /** Founds the committee of the whole run, unless it has one. */
-  void found(CrashPoint crash) throws StatementException {
+  /**
+   * Founds the committee of the whole run, unless it has one; by default of all sites that take
+   * part.
+   */
+  void found(CrashPoint crash, Predicate<SiteName> takesPart) throws StatementException {
     if (members.isPresent()) {
       return;
     }
-    Collection<SiteName> names = named(job.spec()).isEmpty() ? keys.keySet() : named(job.spec());
-    List<SiteName> missing = names.stream().filter(site -> !keys.containsKey(site)).toList();
+    Collection<SiteName> names =
+        named(job.spec()).isEmpty()
+            ? keys.keySet().stream().filter(takesPart).toList()
+            : named(job.spec());
+    List<SiteName> missing =
+        names.stream().filter(site -> !keys.containsKey(site) || !takesPart.test(site)).toList();
     if (!missing.isEmpty()) {
       throw new StatementException(
           "the members "
@@ -255,9 +264,7 @@ public final class JobMasks {
         members(ledger, job)
             .map(all -> new MaskedRound(job.runId(), round, base, job.jobDigest(), all))
             .orElse(null);
-    MaskedSum sum =
-        new MaskedSum(
-            masks, job.spec().maskFormat(), job.spec().updateLayout().trainableCount(), uploads);
+    MaskedSum sum = SummedValues.of(job.spec(), round).sum(masks, uploads);
     return masks == null
         ? sum
         : sum.with(

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -239,7 +240,8 @@ public final class JobRunner {
     if (round > 0 && head.orElseThrow().round() >= context.spec().rounds()) {
       return false;
     }
-    return sites.size() < context.spec().round().quorum()
+    return sites.stream().filter(site -> round == 0 || history.frozen().admits(site)).count()
+            < context.spec().round().quorum()
         || (lastPlan != null
             ? lastPlan.lackingMembers(sites) > 0
             : context.masks().isPresent() && !sites.containsAll(JobMasks.named(context.spec())));
@@ -518,7 +520,8 @@ public final class JobRunner {
       return;
     }
     List<UploadRow> uploads = context.ledger().uploads(context.runId(), next);
-    train(base, Optional.of(AttemptRows.recovered(row, uploads)));
+    Recovered known = AttemptRows.recovered(row, uploads);
+    train(base, Optional.of(context.spec().analysis() == null ? known : known.withoutRefusals()));
   }
 
   private void evaluateInitial(ModelReference initial) {
@@ -558,6 +561,10 @@ public final class JobRunner {
             Optional.empty()),
         initial,
         finished -> {
+          if (context.spec().analysis() != null) {
+            freezeSites(initial, history.heldOut(finished));
+            return;
+          }
           history.initial(initial.digest(), history.heldOut(finished));
           if (halt.isEmpty()
               && finished.tasks().size() < rules.quorum()
@@ -574,6 +581,28 @@ public final class JobRunner {
             nextRound();
           }
         });
+  }
+
+  /**
+   * Round 0 of an analysis is recorded only when it has found its sites; else it is played again.
+   */
+  private void freezeSites(ModelReference initial, RoundRecord.HeldOut answers) {
+    FrozenSites frozen = history.frozen();
+    if (frozen.areFound(answers)) {
+      history.initial(initial.digest(), FrozenSites.withoutLoss(answers.sites()));
+      nextRound();
+    } else if (halt.isPresent()) {
+      haltWhenIdle();
+    } else {
+      frozen
+          .failure(answers)
+          .ifPresentOrElse(
+              why -> end(JobState.FAILED, why),
+              () ->
+                  pause(
+                      frozen.pauseFor(answers)
+                          + absence().map(any -> ". Absent: " + absentSites()).orElse("")));
+    }
   }
 
   private void evaluate(
@@ -633,6 +662,9 @@ public final class JobRunner {
     ModelReference base = head.orElseThrow();
     if (halt.isPresent()) {
       haltWhenIdle();
+    } else if (base.analysis().filter(AnalysisState.Header::ended).isPresent()) {
+      String failure = base.analysis().orElseThrow().failure();
+      end(failure == null ? JobState.COMPLETED : JobState.FAILED, failure);
     } else if (base.round() >= context.spec().rounds() || history.best().whyEnough() != null) {
       finish(base);
     } else {
@@ -645,7 +677,7 @@ public final class JobRunner {
   private void train(ModelReference base, Optional<Recovered> recovered) {
     try {
       if (context.masks().isPresent()) {
-        context.masks().get().found(context.crash());
+        context.masks().get().found(context.crash(), history.frozen()::admits);
       }
     } catch (StatementException e) {
       end(JobState.FAILED, e.getMessage());
@@ -669,7 +701,9 @@ public final class JobRunner {
             rules.startWaitMillis(),
             pace.retryPauseMillis(),
             pace.aggregationLimitMillis(),
-            rules.maxAttempts(),
+            context.spec().analysis() == null
+                ? rules.maxAttempts()
+                : Integer.MAX_VALUE, // it pauses
             context.progress().unresponsive(),
             context.masks().map(JobMasks::plan),
             context.spec().needs(Algorithm.Need.LATE_WORK)
@@ -738,7 +772,9 @@ public final class JobRunner {
       String baseDigest,
       RoundEffect.RecordAttempt committed,
       int wantedSites) {
-    if (!context.spec().evaluates(round)) {
+    if (context.spec().analysis() != null) {
+      evaluated(baseDigest, committed, FrozenSites.withoutLoss(List.of()));
+    } else if (!context.spec().evaluates(round)) {
       evaluated(baseDigest, committed, null);
     } else if (context.spec().evaluatesOnTest()) {
       evaluated(baseDigest, committed, test.judge(model));

@@ -1,7 +1,9 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.wire.Manifest;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * A published model: immutable, so a site may fetch it while the next is being made.
@@ -11,6 +13,17 @@ import java.nio.file.Path;
  * @param weights little-endian floats in layout order
  * @param manifest of what sites are offered
  * @param offered the weights, or a file in which the vector of an algorithm follows them
+ * @param analysis where an analysis stands, from round 1 on
  */
 public record ModelReference(
-    int round, String digest, Path weights, Manifest manifest, Path offered) {}
+    int round,
+    String digest,
+    Path weights,
+    Manifest manifest,
+    Path offered,
+    Optional<AnalysisState.Header> analysis) {
+  /** A trained model. */
+  public ModelReference(int round, String digest, Path weights, Manifest manifest, Path offered) {
+    this(round, digest, weights, manifest, offered, Optional.empty());
+  }
+}

@@ -10,6 +10,7 @@ import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -93,6 +94,7 @@ final class RoundDriver extends Phase {
 
   private final Queue<UploadRow> committedRows = new ArrayDeque<>(); // read, and not taken yet
   private int uploadsRead;
+  private int abortedAttempts;
   private Optional<Opening> opening = Optional.empty(); // while members are asked
 
   private RoundState state;
@@ -322,12 +324,19 @@ final class RoundDriver extends Phase {
       context.progress().end();
       then.accept(
           state instanceof RoundState.Aborted aborted
-              ? new Failed(aborted.reason())
+              ? givenUp(before, aborted)
               : new Published(committed, published.orElseThrow()));
     } else if (pausing != null && !ended && !(state instanceof RoundState.Aggregating)) {
       suspend();
       then.accept(new SetAside(pausing));
     }
+  }
+
+  /** An analysis that has waited in vain is paused: only its own sites can go on with it. */
+  private Ending givenUp(RoundState before, RoundState.Aborted aborted) {
+    return context.spec().analysis() != null && before instanceof RoundState.Waiting
+        ? new SetAside(history.frozen().pauseFor(plan.round(), aborted.roster()))
+        : new Failed(aborted.reason());
   }
 
   private void perform(RoundEffect effect) {
@@ -380,6 +389,10 @@ final class RoundDriver extends Phase {
             attempt.attempt(),
             attempt.reason());
         history.aborted(plan.round(), model.digest(), attempt);
+        if (pausing == null) {
+          pausing =
+              history.frozen().pauseAfter(plan.round(), ++abortedAttempts, attempt).orElse(null);
+        }
       }
     }
   }
@@ -495,6 +508,9 @@ final class RoundDriver extends Phase {
   /** Other sites than the members would refuse these jobs. */
   @Override
   boolean admits(SiteName site) {
+    if (!history.frozen().admits(site)) {
+      return false;
+    }
     if (!context.spec().masksUpdates()) {
       return true;
     }
@@ -520,12 +536,7 @@ final class RoundDriver extends Phase {
     JobMasks masks = context.masks().orElseThrow();
     MaskedRound round = masks.after(model);
     int attempt = state.attempt();
-    MaskedSum sum =
-        new MaskedSum(
-            round,
-            context.spec().maskFormat(),
-            context.spec().updateLayout().trainableCount(),
-            inputs(updates));
+    MaskedSum sum = SummedValues.of(context.spec(), plan.round()).sum(round, inputs(updates));
     pending.whenDone(
         CompletableFuture.supplyAsync(
             () -> {
@@ -599,7 +610,7 @@ final class RoundDriver extends Phase {
             model.digest());
     Optional<String> violation =
         facts
-            .violation(context.spec(), context.uploadBytes())
+            .violation(context.spec(), context.uploadBytes(plan.round()))
             .or(
                 () ->
                     context

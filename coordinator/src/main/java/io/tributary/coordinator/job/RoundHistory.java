@@ -63,9 +63,11 @@ final class RoundHistory {
 
   private Double initialLoss;
   private final BestRound best;
+  private final FrozenSites frozen;
 
   RoundHistory(JobContext context) {
     this.context = context;
+    this.frozen = new FrozenSites(context.spec());
     this.best = new BestRound(context.spec(), List.of());
   }
 
@@ -126,6 +128,10 @@ final class RoundHistory {
 
   Double initialLoss() {
     return initialLoss;
+  }
+
+  FrozenSites frozen() {
+    return frozen;
   }
 
   BestRound best() {
@@ -193,6 +199,7 @@ final class RoundHistory {
     }
     recent.addLast(record);
     best.add(record);
+    frozen.add(record);
     best.kept(true).ifPresent(kept -> context.models().retain(kept.modelDigest()));
     if (record.heldOut() != null && record.round() == 0) {
       initialLoss = record.heldOut().loss();

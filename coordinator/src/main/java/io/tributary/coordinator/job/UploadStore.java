@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.Manifest;
@@ -44,7 +45,7 @@ public interface UploadStore {
      * @return why it is refused, or nothing
      */
     Optional<String> violation(JobSpec job, long uploadBytes) {
-      int valueBytes = job.masksUpdates() ? 1 : job.update().encoding().unitBytes();
+      int valueBytes = SummedValues.areSentIn(job) ? 1 : job.update().encoding().unitBytes();
       long maxWeight = job.update().maxWeight();
       List<String> declaredMetrics = job.trainingMetrics();
       if (manifest.totalBytes() != uploadBytes) {

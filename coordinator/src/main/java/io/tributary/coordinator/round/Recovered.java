@@ -63,4 +63,16 @@ public record Recovered(
         stage == Stage.ABORTED ? excluded.with(counting.where(SiteTask::isExcluding)) : excluded,
         plan.unresponsive());
   }
+
+  /** The same, but that sites which have refused are asked again. */
+  public Recovered withoutRefusals() {
+    return new Recovered(
+        attempt,
+        stage,
+        elapsedMillis,
+        reason,
+        stage == Stage.ABORTED ? tasks.where(task -> !task.isExcluding()) : tasks,
+        SiteTasks.EMPTY,
+        commits);
+  }
 }

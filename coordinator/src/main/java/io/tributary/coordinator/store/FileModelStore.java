@@ -6,6 +6,7 @@ import io.tributary.common.algorithm.FoldCounts;
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.ModelAggregator;
 import io.tributary.common.algorithm.ServerStep;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
@@ -93,6 +94,7 @@ public final class FileModelStore implements ModelStore {
   private volatile RemoteSum remote; // null unless uploads are tickets
 
   private FoldCounts counts; // of what was folded last; owned by the lane
+  private long analysisChecksum; // likewise
 
   /**
    * Makes a store.
@@ -238,7 +240,20 @@ public final class FileModelStore implements ModelStore {
     return lane.perform(
         () -> {
           try {
-            if (remote != null) {
+            if (spec.analysis() != null) {
+              MaskedSum sum =
+                  JobMasks.sum(
+                      ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
+              analysisChecksum =
+                  AnalysisStep.write(
+                      ledger,
+                      job,
+                      base.round() + 1,
+                      base.weights(),
+                      sum,
+                      models.unsealedFile(NEXT));
+              counts = sum.counts();
+            } else if (remote != null) {
               RemoteSum.Sum sum = remote.of(base, updates);
               fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step(base));
               counts = sum.counts();
@@ -288,7 +303,8 @@ public final class FileModelStore implements ModelStore {
               models.seal(
                   models.unsealedFile(NEXT),
                   layout.parameterCount(),
-                  OptionalLong.of(fold.modelChecksum()));
+                  OptionalLong.of(
+                      spec.analysis() == null ? fold.modelChecksum() : analysisChecksum));
           crash.reached(CrashMoment.MODEL_SEALED);
           ModelReference next = reference(draft.round(), digest, state);
           ledger.publish(
@@ -313,7 +329,10 @@ public final class FileModelStore implements ModelStore {
         digest,
         weights,
         Manifest.of(offered, limits.chunkBytesFor(Files.size(offered))),
-        offered);
+        offered,
+        spec.analysis() == null || round == 0
+            ? Optional.empty()
+            : Optional.of(AnalysisState.read(weights).header()));
   }
 
   private boolean sendsState() {

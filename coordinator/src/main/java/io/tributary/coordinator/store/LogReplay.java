@@ -12,6 +12,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.masks.MaskedSum;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
@@ -212,13 +213,19 @@ public final class LogReplay {
       if (entry.sequence() == 0) {
         ImportedModels.besideJob(directory.modelDirectory())
             .writeFirst(job.spec(), scratch.unsealedFile(NEXT));
-      } else if (job.spec().masksUpdates()) {
+      } else if (SummedValues.areSentIn(job.spec())) {
         if (!entry.opened().equals(JobMasks.opened(ledger, job, entry.sequence()))) {
           throw new NotReplayable("the ledger's committee or opened key is not the log's");
         }
         MaskedSum sum =
             JobMasks.sum(ledger, job, entry.sequence(), entry.baseDigest(), inputs(entry));
-        fold.apply(base(entry), sum, scratch.unsealedFile(NEXT), step(entry));
+        if (job.spec().analysis() == null) {
+          fold.apply(base(entry), sum, scratch.unsealedFile(NEXT), step(entry));
+        } else {
+          long unusedChecksum =
+              AnalysisStep.write(
+                  ledger, job, entry.sequence(), base(entry), sum, scratch.unsealedFile(NEXT));
+        }
         counted = countedOtherwise(entry, sum.counts());
       } else {
         List<FoldInput> inputs = inputs(entry);

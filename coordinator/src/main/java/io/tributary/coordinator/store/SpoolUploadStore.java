@@ -8,6 +8,7 @@ import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.ReceiptSigner;
@@ -845,7 +846,7 @@ public final class SpoolUploadStore implements UploadStore {
       checked = new ValueCheck(layout, rules.maxAbs(), rules.encoding());
       // Masked values are checked as a sum, and a ticket has none.
       ChunkInspector values =
-          job.spec().masksUpdates() || offered.totalBytes() == RemoteSum.TICKET_BYTES
+          SummedValues.areSentIn(job.spec()) || offered.totalBytes() == RemoteSum.TICKET_BYTES
               ? ChunkInspector.NONE
               : checked;
       checksum = 0;

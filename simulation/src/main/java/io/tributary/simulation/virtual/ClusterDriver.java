@@ -59,7 +59,9 @@ final class ClusterDriver implements RemoteSum {
   static void requireFit(SimulationOptions options) {
     Aggregator rule = options.job().aggregator();
     String why = null;
-    if (!(rule instanceof WeightedMean
+    if (options.job().analysis() != null) {
+      why = "an analysis only adds, and needs no cluster";
+    } else if (!(rule instanceof WeightedMean
         || rule instanceof UnweightedMean
         || rule instanceof NormClippedMean)) {
       why =

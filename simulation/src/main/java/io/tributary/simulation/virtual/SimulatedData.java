@@ -6,6 +6,7 @@ import io.tributary.client.data.NumericSource;
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.cells.Vocabulary;
@@ -18,6 +19,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Sha256;
@@ -199,7 +201,13 @@ public sealed interface SimulatedData
 
     /** Each site's rows, ascending. */
     SortedMap<SiteName, int[]> shares(JobSpec job, Partition partition, int sites) {
-      return shares(job, partition, sites, classes(job));
+      return shares(
+          job,
+          partition,
+          sites,
+          job.analysis() != null && partition instanceof Partition.ByFile
+              ? List.of()
+              : classes(job));
     }
 
     SortedMap<SiteName, int[]> shares(
@@ -226,7 +234,18 @@ public sealed interface SimulatedData
     List<List<Integer>> classes(JobSpec job) {
       IntStream rows = IntStream.range(0, table.rows());
       IntFunction<Float> label;
-      if (job.modelConfig() instanceof TableConfig model) {
+      if (job.analysis() != null) {
+        TableColumns read = new TableColumns(table, null, job.analysis());
+        if (read.check().refusal() != null) {
+          return List.of(rows.boxed().toList()); // the sites say why
+        }
+        List<AnalysisRules.Variable> variables = job.analysis().variables();
+        double[] last = read.values().get(variables.size() - 1);
+        label = row -> (float) last[row];
+        if (variables.get(variables.size() - 1).values() != null) {
+          return List.copyOf(grouped(rows, label).values());
+        }
+      } else if (job.modelConfig() instanceof TableConfig model) {
         TableReading reading = new TableReading(table, rows, model);
         if (!job.protectsRecords()) {
           var unused = reading.understood();
@@ -289,6 +308,10 @@ public sealed interface SimulatedData
 
     /** The job's, or else the last column. */
     private String label(JobSpec job) {
+      if (job.analysis() != null) {
+        List<AnalysisRules.Variable> variables = job.analysis().variables();
+        return table.source().column(variables.get(variables.size() - 1).name(), false).name();
+      }
       return job.data().label() != null
           ? job.data().label().name()
           : table.names().stream()
@@ -310,6 +333,10 @@ public sealed interface SimulatedData
     }
 
     private Site site(JobSpec job, int[] rows, int threads, double noise) {
+      if (noise > 0 && job.analysis() != null) {
+        throw UserErrorException.usage(
+            "--partition noise:S does not go with an analysis: take another partition");
+      }
       if (noise > 0 && network != null) {
         throw UserErrorException.usage(
             "--partition noise:S does not go with --network: take a model of Tributary's, or another partition");

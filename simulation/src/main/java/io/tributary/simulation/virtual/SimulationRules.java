@@ -42,6 +42,15 @@ public final class SimulationRules {
     if (sites < 1 || sites > Partition.MAX_SITES) {
       throw usage("--sites is " + sites + " but must be 1 to " + Partition.MAX_SITES);
     }
+    if (job.analysis() != null) {
+      if (rounds != null
+          || (cohort != null && cohort != sites)
+          || (quorum != null && quorum != sites)) {
+        throw usage(
+            "an analysis takes all sites, for as many rounds as it needs: leave out --rounds, --cohort and --quorum");
+      }
+      return fitAnalysis(job, sites, dropout, seed == null ? job.seed() : seed);
+    }
     if (cohort != null && (cohort < 1 || cohort > sites)) {
       throw usage(
           "--cohort is " + cohort + " but must be 1 to the number of sites, which is " + sites);
@@ -73,6 +82,20 @@ public final class SimulationRules {
     }
     requireReachable(fitted, asked, dropout);
     return fitted;
+  }
+
+  /**
+   * Nobody could resume a paused simulation, so a site that drops out is asked until it answers.
+   */
+  private static JobSpec fitAnalysis(JobSpec job, int sites, double dropout, long seed) {
+    int all = job.analysis().sites() == null ? sites : job.round().cohort();
+    try {
+      RoundRules rules = job.round().withCohort(all, all);
+      return job.with(
+          seed, job.rounds(), dropout == 0 ? rules : Kinds.with(rules, "max-attempts", 1_000));
+    } catch (IllegalArgumentException e) {
+      throw usage(e.getMessage(), e);
+    }
   }
 
   private static int standardQuorum(RoundRules rules, int cohort, int asked, double dropout) {

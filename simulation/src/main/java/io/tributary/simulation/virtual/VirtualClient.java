@@ -8,6 +8,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.TaskExecutor;
+import io.tributary.client.data.TableColumns;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -17,6 +18,7 @@ import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashPoint;
@@ -27,6 +29,7 @@ import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
@@ -44,7 +47,20 @@ import java.util.function.Consumer;
  */
 final class VirtualClient implements LocalTrainer {
   /** No bound but the machine's: the job is that of whoever simulates. */
-  private static final SitePolicy POLICY = new SitePolicy(8L << 30, 1_000_000_000_000L);
+  private static final SitePolicy POLICY =
+      Kinds.create(
+          SitePolicy.class,
+          Map.of(
+              "max-model-bytes",
+              8L << 30,
+              "max-steps-per-task",
+              1_000_000_000_000L,
+              "least-cell",
+              1,
+              "pooled-cells",
+              true,
+              "unmasked-histograms",
+              true));
 
   private final SiteName name;
   private final SimulatedData.Site site;
@@ -90,6 +106,11 @@ final class VirtualClient implements LocalTrainer {
                   site.trainer().apply(engine).records(job).model().with(weights, work);
                   return null;
                 }));
+  }
+
+  @Override
+  public TableColumns columns(JobSpec job) {
+    return site.trainer().apply(null).columns(job);
   }
 
   private TaskControl heard(TaskControl control) {

@@ -116,6 +116,11 @@ public record Numeral(Form form, double value) {
 
   /** Its value in a column of this style, or NaN. */
   public float in(NumberStyle style) {
+    return (float) exactlyIn(style);
+  }
+
+  /** The same with all its digits. */
+  public double exactlyIn(NumberStyle style) {
     double number =
         switch (form) {
           case NONE, WHOLE -> value;
@@ -134,6 +139,6 @@ public record Numeral(Form form, double value) {
                 case BY_CELL, AMBIGUOUS -> Double.NaN;
               };
         };
-    return Math.abs(number) <= Feature.MAX_NUMBER ? (float) number : Float.NaN;
+    return Math.abs(number) <= Feature.MAX_NUMBER ? number : Double.NaN;
   }
 }

@@ -1,0 +1,56 @@
+package io.tributary.client;
+
+import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.methods.Analyses;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SummedValues;
+import io.tributary.common.model.AnalysisRules;
+import java.util.Optional;
+
+/** What a site's policy says of an analysis, whatever the rows are. */
+final class AnalysisPolicy {
+  private AnalysisPolicy() {}
+
+  static Optional<String> objection(SitePolicy policy, JobSpec job) {
+    AnalysisRules rules = job.analysis();
+    if (rules == null) {
+      return Optional.empty();
+    }
+    Analysis<?> analysis = Analyses.of(SummedValues.plan(job));
+    String why = null;
+    if (policy.analyses() == null
+        ? !policy.givesStatistics()
+        : !policy.analyses().contains(rules.method())) {
+      why =
+          "an analysis has no noise, and epsilon does not cover it: this site takes part only if its policy.analyses lists "
+              + rules.method();
+    } else if (rules.poolsCells() && !Boolean.TRUE.equals(policy.pooledCells())) {
+      why =
+          "analysis.cells is pooled, which leaves the disclosure rules to the coordinator: this site allows that only with policy.pooled-cells: true";
+    } else if (analysis.needsMasks()
+        && !job.masksUpdates()
+        && !Boolean.TRUE.equals(policy.unmaskedHistograms())) {
+      why =
+          "these sums may be of single rows: state privacy.masked: true, or let the site set policy.unmasked-histograms: true";
+    } else if (rules.showsSites() && policy.leastSum() != null) {
+      why =
+          "site-effects and by-site show this site's own sums despite masks, which its policy.least-sum forbids";
+    } else if ((rules.poolsCells() || analysis.shapedByLeastCell())
+        && rules.cellBound() < policy.leastCell()) {
+      why =
+          "analysis.least-cell is %s but this site's policy.least-cell is %s: raise the job's"
+              .formatted(rules.cellBound(), policy.leastCell());
+    }
+    return Optional.ofNullable(why);
+  }
+
+  /** The least cell that the site itself holds its rows to. */
+  static int leastCell(SitePolicy policy, AnalysisRules rules, Analysis<?> analysis) {
+    if (rules.poolsCells()) {
+      return 1;
+    }
+    return Math.max(
+        policy.leastCell(),
+        rules.leastCell() != null || analysis.shapedByLeastCell() ? rules.cellBound() : 1);
+  }
+}

@@ -1,0 +1,51 @@
+package io.tributary.client;
+
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.Digest;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The analyses whose rows a site holds in memory. While it does, a change of the table does not
+ * touch them.
+ */
+final class OpenAnalyses {
+  private static final int MAX_OPEN = 2;
+
+  private record Key(String run, Digest job) {}
+
+  private final LocalTrainer trainer;
+  private final SitePolicy policy;
+  private final ClientStorage storage;
+  private final Map<Key, SiteAnalysis<?>> open = new ConcurrentHashMap<>();
+
+  OpenAnalyses(LocalTrainer trainer, SitePolicy policy, ClientStorage storage) {
+    this.trainer = trainer;
+    this.policy = policy;
+    this.storage = storage;
+  }
+
+  /** The analysis of a task, if its rows keep to the rules and are those of its first round. */
+  SiteAnalysis<?> of(TaskOrder order) throws IOException {
+    Key key = new Key(order.id().runId(), order.jobDigest());
+    SiteAnalysis<?> analysis = open.remove(key);
+    if (analysis == null) {
+      if (open.size() >= MAX_OPEN) {
+        open.clear();
+      }
+      JobSpec job = order.terms().job();
+      analysis = SiteAnalysis.open(job, policy, SiteAnalysis.read(job, trainer));
+      analysis.requireRules();
+    }
+    storage.freeze(order, analysis.fingerprint(), policy);
+    open.put(key, analysis);
+    return analysis;
+  }
+
+  /** Lets go of a run's rows; on any thread. */
+  void ended(String run) {
+    open.keySet().removeIf(key -> key.run().equals(run));
+  }
+}

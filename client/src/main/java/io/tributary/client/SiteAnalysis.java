@@ -1,0 +1,141 @@
+package io.tributary.client;
+
+import io.tributary.client.data.TableColumns;
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.SiteRows;
+import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.analysis.SumWriter;
+import io.tributary.common.analysis.SumsRefusedException;
+import io.tributary.common.analysis.Verdict;
+import io.tributary.common.analysis.methods.Analyses;
+import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SummedValues;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.SiteCheck;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One analysis on this site's rows, as they were when it was opened. */
+final class SiteAnalysis<S> {
+  /** Every task has weight 1: the number of rows is one of the sums. */
+  static final LocalPlan PLAN = new LocalPlan(1, 1, 1);
+
+  private static final Logger LOG = LoggerFactory.getLogger(SiteAnalysis.class);
+
+  private final JobSpec job;
+  private final Analysis<S> analysis;
+  private final Analysis.Site<S> site;
+  private final List<Verdict> verdicts;
+  private final long fingerprint;
+
+  private SiteAnalysis(JobSpec job, SitePolicy policy, Analysis<S> analysis, SiteRows rows) {
+    this.job = job;
+    this.analysis = analysis;
+    site = analysis.at(rows);
+    verdicts = site.verdicts(AnalysisPolicy.leastCell(policy, job.analysis(), analysis));
+    fingerprint = rows.fingerprint();
+  }
+
+  /** Reads the table, and logs what is wrong with it. */
+  static TableColumns read(JobSpec job, LocalTrainer trainer) {
+    try {
+      TableColumns columns = trainer.columns(job);
+      columns
+          .problems()
+          .forEach(problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
+      return columns;
+    } catch (UserErrorException e) {
+      LOG.warn("job={} {}", job.name(), e.getMessage());
+      throw new TaskRefusedException("this site's table cannot be read now: its log says why", e);
+    }
+  }
+
+  /** Throws {@link TaskRefusedException} if the table is not understood. */
+  static SiteAnalysis<?> open(JobSpec job, SitePolicy policy, TableColumns columns) {
+    if (columns.check().refusal() != null) {
+      throw new TaskRefusedException(columns.check().refusal());
+    }
+    return new SiteAnalysis<>(
+        job,
+        policy,
+        Analyses.of(SummedValues.plan(job)),
+        new SiteRows(job.analysis(), columns.values()));
+  }
+
+  /** The answer to {@code job check}. */
+  static SiteCheck check(JobSpec job, SitePolicy policy, LocalTrainer trainer) {
+    TableColumns columns = read(job, trainer);
+    SiteCheck found = columns.check();
+    if (found.refusal() == null) {
+      open(job, policy, columns).requireRules();
+    }
+    return job.masksUpdates() ? Kinds.with(found, "usable-rows", null) : found;
+  }
+
+  List<Verdict> verdicts() {
+    return verdicts;
+  }
+
+  long fingerprint() {
+    return fingerprint;
+  }
+
+  /** Names the first rule that is broken, but not where: that could itself be a small count. */
+  Optional<String> refusal() {
+    return verdicts.stream()
+        .filter(verdict -> !verdict.holds())
+        .findFirst()
+        .map(
+            broken ->
+                "this site's rows break the rule that %s. Its log and `tributary client explain` say more; see Disclosure rules in docs/reference/analyses.md"
+                    .formatted(broken.rule()));
+  }
+
+  void requireRules() {
+    verdicts.stream()
+        .filter(verdict -> !verdict.holds())
+        .forEach(broken -> LOG.warn("job={} {}", job.name(), broken.sentence()));
+    refusal()
+        .ifPresent(
+            why -> {
+              throw new TaskRefusedException(why);
+            });
+  }
+
+  /** The values that are uploaded for a round's state. */
+  synchronized long[] answer(SiteName name, int round, float[] weights) {
+    AnalysisPlan plan = SummedValues.plan(job);
+    SumWriter sums = new SumWriter(analysis.words(round));
+    try {
+      AnalysisState state =
+          round == 1 ? AnalysisState.first(plan, List.of()) : AnalysisState.of(weights);
+      AnalysisState.Header header = state.header();
+      int place = header.sites().indexOf(name.value());
+      if (round > 1
+          && (header.ended()
+              || header.round() != round - 1
+              || !header.plan().equals(plan)
+              || header.sites().size() != plan.sites()
+              || place < 0)) {
+        throw new TaskRefusedException("the offered state is not of this job, round and site");
+      }
+      site.answer(state.own(analysis), round, place, sums);
+    } catch (SumsRefusedException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    } catch (IOException e) {
+      throw new TaskRefusedException("the offered state is not readable", e);
+    }
+    return new SumFormat(plan.sites()).split(sums.words());
+  }
+}

@@ -1,0 +1,60 @@
+package io.tributary.client.data;
+
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.wire.SiteCheck;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The columns of a site's table that an analysis reads, with all digits and all rows. Immutable.
+ */
+public final class TableColumns {
+  private final int[] rows;
+  private final TableReading reading;
+  private final boolean repeatsPersons;
+
+  /** Looks at some rows of a table, or with null at all. */
+  public TableColumns(Table table, int[] some, AnalysisRules rules) {
+    if (table.holdsPictures()) {
+      throw Rows.failed(
+          "an analysis reads a table, but " + table.source().path() + " holds images", null);
+    }
+    Table exact = table.exact();
+    rows = some == null ? IntStream.range(0, exact.rows()).toArray() : some;
+    reading =
+        new TableReading(
+            exact,
+            IntStream.of(rows),
+            rules.variables().stream().map(AnalysisRules.Variable::feature).toList());
+    repeatsPersons =
+        exact.source().person() != null
+            && Table.ofPersons(exact.source(), DataLimits.standard()).rows() < exact.rows();
+  }
+
+  /** What a coordinator may hear of it. */
+  public SiteCheck check() {
+    return repeatsPersons
+        ? new SiteCheck(
+            null,
+            "by data.person, some rows of this site are of the same person or of none: an analysis needs one row for each person")
+        : reading.check();
+  }
+
+  /** All findings, for the site's own eyes. */
+  public List<DataProblem> problems() {
+    return reading.problems(false);
+  }
+
+  /** Entries of {@code data.columns} that would mend them. */
+  public List<String> proposals() {
+    return reading.proposals();
+  }
+
+  /**
+   * One array for each of {@link AnalysisRules#variables}, with NaN for a missing value; only if
+   * the check refuses nothing.
+   */
+  public List<double[]> values() {
+    return reading.exactColumns(rows);
+  }
+}

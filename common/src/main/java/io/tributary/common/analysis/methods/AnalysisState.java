@@ -1,0 +1,206 @@
+package io.tributary.common.analysis.methods;
+
+import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.SumReader;
+import io.tributary.common.analysis.result.AnalysisResult;
+import io.tributary.common.analysis.result.Findings;
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where an analysis stands, in the place of a model's weights: so it is stored, sent, signed and
+ * replayed as they are.
+ *
+ * <p>Each float is a whole number of three bytes. The bytes are a header and the analysis's own
+ * state, each after its length, and then zeros. Before round 1 all are zeros.
+ */
+public final class AnalysisState {
+  /**
+   * Stands as {@code model.external.program} of every analysis. Another format needs another one.
+   */
+  public static final String PROGRAM =
+      Sha256.hex("tributary analysis 1".getBytes(StandardCharsets.UTF_8));
+
+  private static final int FLOAT_HOLDS = 3;
+  private static final int MAX_STATE_BYTES = 1 << 28;
+  private static final int MAX_FAILURE_CHARACTERS = 600;
+  private static final int HEADER_BYTES = 8 * MAX_FAILURE_CHARACTERS;
+  private static final int SITE_BYTES = 70;
+
+  /**
+   * What the states of all analyses have.
+   *
+   * @param round the last one whose sums are in it
+   * @param failure why it has ended without a result
+   */
+  public record Header(
+      AnalysisPlan plan, List<String> sites, int round, boolean ended, @Nullable String failure) {}
+
+  private final Header header;
+  private final byte[] own;
+
+  private AnalysisState(Header header, byte[] own) {
+    this.header = header;
+    this.own = own;
+  }
+
+  /** The number of floats in every state of a job. */
+  public static int floats(AnalysisPlan plan) {
+    int own = Analyses.of(plan).mostStateBytes();
+    Checks.range("the bytes of this analysis's state", own, 0, MAX_STATE_BYTES);
+    return (HEADER_BYTES
+            + ConfigReader.toCanonicalJson(plan).length
+            + SITE_BYTES * plan.sites()
+            + own)
+        / FLOAT_HOLDS;
+  }
+
+  /** The state before round 1. */
+  public static AnalysisState first(AnalysisPlan plan, List<String> sites) {
+    return new AnalysisState(new Header(plan, sites, 0, false, null), new byte[0]);
+  }
+
+  /** Whether a model is the state of an analysis. */
+  public static boolean isOne(ModelConfig model) {
+    return model instanceof ExternalConfig external && external.program().equals(PROGRAM);
+  }
+
+  /** The state in a model directory; empty if that holds a trained model, or no round yet. */
+  public static Optional<AnalysisState> in(ModelDirectory directory) {
+    ModelDescription description = directory.description();
+    try {
+      return isOne(description.config()) && description.round() > 0
+          ? Optional.of(of(directory.weights(description)))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw UserErrorException.failed(directory.path() + " cannot be used: " + OneLine.of(e), e);
+    }
+  }
+
+  /** Reads the weights file of a round from 1. */
+  public static AnalysisState read(Path weights) throws IOException {
+    return of(FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(weights))));
+  }
+
+  /** Reads the weights of a round from 1. */
+  public static AnalysisState of(float[] weights) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(weights.length * FLOAT_HOLDS);
+    for (float value : weights) {
+      bytes.put((byte) ((int) value >> Short.SIZE)).putShort((short) (int) value);
+    }
+    try {
+      return new AnalysisState(
+          ConfigReader.readJson(part(bytes.flip()), Header.class, "its header"), part(bytes));
+    } catch (UserErrorException | BufferUnderflowException e) {
+      throw new IOException("the state of the analysis is not readable", e);
+    }
+  }
+
+  private static byte[] part(ByteBuffer bytes) {
+    int length = bytes.getInt();
+    if (length < 0 || length > bytes.remaining()) {
+      throw new BufferUnderflowException();
+    }
+    byte[] part = new byte[length];
+    bytes.get(part);
+    return part;
+  }
+
+  /** This state as weights. */
+  public float[] weights() {
+    float[] weights = new float[floats(header.plan())];
+    byte[] head = ConfigReader.toCanonicalJson(header);
+    ByteBuffer bytes =
+        ByteBuffer.allocate(weights.length * FLOAT_HOLDS)
+            .putInt(head.length)
+            .put(head)
+            .putInt(own.length)
+            .put(own)
+            .clear();
+    for (int i = 0; i < weights.length; i++) {
+      weights[i] =
+          (float)
+              ((Byte.toUnsignedInt(bytes.get()) << Short.SIZE)
+                  | Short.toUnsignedInt(bytes.getShort()));
+    }
+    return weights;
+  }
+
+  /** Plan, sites and round, and whether it has ended. */
+  public Header header() {
+    return header;
+  }
+
+  /** The analysis's own state. */
+  public <S> S own(Analysis<S> analysis) throws IOException {
+    return header.round() == 0 ? analysis.first() : analysis.codec().decode(own);
+  }
+
+  /** The state after the next round, which had these sums. */
+  public AnalysisState after(long[] sums) throws IOException {
+    return after(Analyses.of(header.plan()), new SumReader(sums));
+  }
+
+  private <S> AnalysisState after(Analysis<S> analysis, SumReader sums) throws IOException {
+    int round = header.round() + 1;
+    Analysis.Progress<S> progress = analysis.next(own(analysis), round, header.sites(), sums);
+    if (progress instanceof Analysis.Done<S> done) {
+      return following(true, null, analysis.codec().encode(done.state()));
+    }
+    if (progress instanceof Analysis.Next<S> next && round < analysis.mostRounds()) {
+      return following(false, null, analysis.codec().encode(next.state()));
+    }
+    String why =
+        progress instanceof Analysis.Failed<S> failed
+            ? failed.reason()
+            : "the analysis has not converged in " + round + " rounds";
+    return following(true, OneLine.of(why, MAX_FAILURE_CHARACTERS), new byte[0]);
+  }
+
+  private AnalysisState following(boolean ended, @Nullable String failure, byte[] next) {
+    return new AnalysisState(
+        new Header(header.plan(), header.sites(), header.round() + 1, ended, failure), next);
+  }
+
+  /** The result; empty unless the analysis is done. */
+  public Optional<AnalysisResult> result() {
+    AnalysisPlan plan = header.plan();
+    return !header.ended() || header.failure() != null
+        ? Optional.empty()
+        : Optional.of(
+            new AnalysisResult(
+                plan.rules().method().toString(),
+                header.sites(),
+                header.round(),
+                plan.masked(),
+                plan.rules().confidenceLevel(),
+                findings(Analyses.of(plan))));
+  }
+
+  private <S> Findings findings(Analysis<S> analysis) {
+    try {
+      return analysis.findings(own(analysis), header.sites());
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "the result of the analysis is not readable: " + OneLine.of(e), e);
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/** The list of all analyses, and their state as a file. */
+package io.tributary.common.analysis.methods;

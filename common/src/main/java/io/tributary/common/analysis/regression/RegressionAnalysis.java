@@ -1,0 +1,172 @@
+package io.tributary.common.analysis.regression;
+
+import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.Cholesky;
+import io.tributary.common.analysis.SiteRows;
+import io.tributary.common.analysis.StateCodec;
+import io.tributary.common.analysis.SumReader;
+import io.tributary.common.analysis.SumWriter;
+import io.tributary.common.analysis.Verdict;
+import io.tributary.common.analysis.regression.RegressionState.SiteFacts;
+import io.tributary.common.analysis.result.Findings;
+import io.tributary.common.analysis.result.RowCounts;
+import io.tributary.common.config.Checks;
+import io.tributary.common.model.AnalysisRules;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A regression: round 1 takes a {@link Census}, and each further round is a step of {@link Newton}.
+ */
+public final class RegressionAnalysis implements Analysis<RegressionState> {
+  private static final int MAX_COEFFICIENTS = 300;
+
+  /** A fit takes about seven. To tell separation from a large effect may take all. */
+  private static final int MOST_ROUNDS = 40;
+
+  /** A smaller share of unexplained variance is rounding. */
+  private static final double PERFECT_FIT = 1e-28;
+
+  private final AnalysisPlan plan;
+  private final int size;
+
+  /** Checks the model's size. */
+  public RegressionAnalysis(AnalysisPlan plan) {
+    this.plan = plan;
+    size = Predictor.coefficients(plan);
+    Checks.range("the number of coefficients", size, 1, MAX_COEFFICIENTS);
+    if (plan.rules().showsSites()
+        && plan.rules().covariates().stream()
+            .anyMatch(each -> each.name().equals(Predictor.SITE_COLUMN))) {
+      throw new IllegalArgumentException(
+          "analysis.site-effects adds the category site, and a covariate has that name: leave one of them out");
+    }
+  }
+
+  @Override
+  public int mostRounds() {
+    return MOST_ROUNDS;
+  }
+
+  @Override
+  public int mostWords() {
+    return Math.max(words(1), words(2));
+  }
+
+  @Override
+  public int words(int round) {
+    return round == 1
+        ? Census.words(plan) + RegressionRules.pooledWords(plan.rules())
+        : Derivatives.numbers(size) * SumWriter.REAL_WORDS
+            + (round == 2 ? plan.sites() * SiteFacts.words(plan) : 0);
+  }
+
+  @Override
+  public int mostStateBytes() {
+    return (plan.rules().variables().size() + 1) * RowCounts.ENTRY_BYTES
+        + (size + 4) * (size + plan.sites() + 4) * StateCodec.NUMBER_BYTES;
+  }
+
+  @Override
+  public StateCodec<RegressionState> codec() {
+    return StateCodec.json(RegressionState.class);
+  }
+
+  @Override
+  public boolean shapedByLeastCell() {
+    return false;
+  }
+
+  @Override
+  public List<Release> releases() {
+    AnalysisRules rules = plan.rules();
+    return List.of(
+        Release.ofRowCounts(rules),
+        new Release(
+            "round 1",
+            "sum and sum of squares of the outcome and of each numeric covariate",
+            2 + 2 * rules.covariates().stream().filter(each -> each.values() == null).count()),
+        new Release(
+            "round 1",
+            "total exposure, and the saturated log-likelihood",
+            rules.method() == AnalysisRules.Method.POISSON ? 2 : 0),
+        new Release(
+            "round 1",
+            "whether each level occurs here",
+            rules.covariates().stream().mapToInt(each -> each.levels().size()).sum()),
+        new Release(
+            "round 1",
+            "rows of each level, and rows in which a number is not 0, or not 1",
+            RegressionRules.pooledWords(rules)),
+        new Release(
+            "later rounds", "deviance and score at the coordinator's coefficients", 1L + size),
+        new Release(
+            "later rounds",
+            "information matrix: weighted sums of the products of any two terms",
+            Cholesky.entries(size)));
+  }
+
+  @Override
+  public RegressionState first() {
+    return new RegressionState(null, null, List.of());
+  }
+
+  @Override
+  public Site<RegressionState> at(SiteRows rows) {
+    return new RegressionSite(plan, rows);
+  }
+
+  @Override
+  public Progress<RegressionState> next(
+      RegressionState state, int round, List<String> sites, SumReader sums) {
+    Census census = state.census();
+    Newton newton = state.newton();
+    if (census == null || newton == null) {
+      return counted(sums);
+    }
+    AnalysisRules.Method method = plan.rules().method();
+    Derivatives here = new Derivatives(newton.terms().size(), sums);
+    if (method == AnalysisRules.Method.LINEAR
+        && round > 2
+        && (census.rows().used() <= newton.terms().size()
+            || here.deviance < PERFECT_FIT * census.rows().used())) {
+      return new Failed<>(
+          "the covariates give the outcome exactly, so there are no standard errors: leave out what it was computed from, or take more rows");
+    }
+    List<SiteFacts> facts =
+        round == 2 && !plan.masked()
+            ? sites.stream().map(any -> SiteFacts.read(plan, sums)).toList()
+            : state.sites();
+    return newton
+        .next(
+            here,
+            method,
+            census.rows().used(),
+            Predictor.all(plan.rules(), sites),
+            round == MOST_ROUNDS)
+        .map(next -> new RegressionState(census, next, facts));
+  }
+
+  private Progress<RegressionState> counted(SumReader sums) {
+    Census census = Census.read(plan, sums);
+    Optional<String> obstacle =
+        Verdict.pooledFailure(
+                plan.rules().poolsCells()
+                    ? RegressionRules.pooled(plan, census.rows().used(), sums)
+                    : List.of())
+            .or(() -> census.obstacle(plan.rules()));
+    return obstacle.isPresent()
+        ? new Failed<>(obstacle.get())
+        : new Next<>(
+            new RegressionState(
+                census,
+                Newton.start(census.fitted(plan), census.nullIntercept(plan.rules().method())),
+                List.of()));
+  }
+
+  @Override
+  public Findings findings(RegressionState state, List<String> sites) {
+    return new Estimates(plan, state, sites).regression();
+  }
+}

@@ -1,0 +1,2 @@
+/** Table 1, in which a number is true or withheld. */
+package io.tributary.common.analysis.summary;

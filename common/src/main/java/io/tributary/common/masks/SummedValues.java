@@ -1,0 +1,44 @@
+package io.tributary.common.masks;
+
+import io.tributary.common.algorithm.FoldInput;
+import io.tributary.common.algorithm.MaskFormat;
+import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.analysis.methods.Analyses;
+import io.tributary.common.job.JobSpec;
+import java.util.List;
+
+/**
+ * The whole numbers that each site uploads in a round of a masked job or of an analysis: their
+ * format, and how many.
+ */
+public record SummedValues(MaskFormat format, int count) {
+  /** Those of a round, from 1. */
+  public static SummedValues of(JobSpec job, int round) {
+    if (job.analysis() == null) {
+      return new SummedValues(job.maskFormat(), job.updateLayout().trainableCount());
+    }
+    SumFormat words = new SumFormat(job.round().cohort());
+    return new SummedValues(words.masks(), words.values(Analyses.of(plan(job)).words(round)));
+  }
+
+  /** Whether a job's uploads are such numbers. */
+  public static boolean areSentIn(JobSpec job) {
+    return job.masksUpdates() || job.analysis() != null;
+  }
+
+  /** The plan of a job with an analysis. */
+  public static AnalysisPlan plan(JobSpec job) {
+    return new AnalysisPlan(job.analysis(), job.round().cohort(), job.masksUpdates(), job.seed());
+  }
+
+  /** Their length on the wire. */
+  public long bytes() {
+    return (long) count * MaskFormat.VALUE_BYTES;
+  }
+
+  /** Their sum over these uploads; the masks are null where there are none. */
+  public MaskedSum sum(MaskedRound masks, List<FoldInput> uploads) {
+    return new MaskedSum(masks, format, count, uploads);
+  }
+}

@@ -1,0 +1,138 @@
+package io.tributary.coordinator.job;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.round.RoundEffect;
+import io.tributary.coordinator.round.RoundState;
+import io.tributary.coordinator.round.SiteState;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+
+/**
+ * The sites of an analysis: those that agreed in round 0, by its record. Every round needs all of
+ * them and takes no other, so no result mixes two sets of patients. A job that trains has no such
+ * bounds.
+ */
+final class FrozenSites {
+  private final JobSpec job;
+  private List<String> sites = List.of();
+
+  FrozenSites(JobSpec job) {
+    this.job = job;
+  }
+
+  /** Takes the job's next record. */
+  void add(RoundRecord record) {
+    if (job.analysis() != null && record.round() == 0) {
+      sites = agreeing(record.heldOut());
+    }
+  }
+
+  private static List<String> agreeing(RoundRecord.HeldOut answers) {
+    return answers.sites().stream()
+        .filter(site -> site.state().equals("reported"))
+        .map(RoundRecord.SiteLoss::site)
+        .toList();
+  }
+
+  /** Whether a site is asked in round 0. */
+  static boolean isAsked(JobSpec job, SiteName site) {
+    return job.analysis() == null
+        || job.analysis().sites() == null
+        || job.analysis().sites().contains(site.value());
+  }
+
+  boolean admits(SiteName site) {
+    return job.analysis() == null || sites.contains(site.value());
+  }
+
+  /** What stands for an evaluation in the records of an analysis, which has no loss. */
+  static RoundRecord.HeldOut withoutLoss(List<RoundRecord.SiteLoss> answers) {
+    return new RoundRecord.HeldOut(
+        null,
+        0,
+        0,
+        null,
+        answers.stream()
+            .map(
+                site ->
+                    new RoundRecord.SiteLoss(site.site(), site.state(), site.reason(), null, null))
+            .toList());
+  }
+
+  /** Whether round 0 has found just the sites that the job counts on. */
+  boolean areFound(RoundRecord.HeldOut answers) {
+    return agreeing(answers).size() == job.round().cohort();
+  }
+
+  /** Why they will not be found by asking again, if so. */
+  Optional<String> failure(RoundRecord.HeldOut answers) {
+    List<String> agreeing = agreeing(answers);
+    if (agreeing.size() > job.round().cohort()) {
+      return Optional.of(
+          "%s sites would take part but round.cohort is %s: raise it, or choose among %s by analysis.sites"
+              .formatted(agreeing.size(), job.round().cohort(), agreeing));
+    }
+    List<RoundRecord.SiteLoss> refusing =
+        answers.sites().stream().filter(site -> site.state().equals("refused")).toList();
+    return refusing.stream()
+        .findFirst()
+        .map(
+            first ->
+                "the analysis is refused by %s. %s: %s"
+                    .formatted(
+                        refusing.stream()
+                            .map(RoundRecord.SiteLoss::site)
+                            .collect(Collectors.joining(", ")),
+                        first.site(),
+                        first.reason()));
+  }
+
+  /** Why round 0 is paused. */
+  String pauseFor(RoundRecord.HeldOut answers) {
+    return paused(0, "only " + agreeing(answers) + " have answered");
+  }
+
+  /** Why a round is paused that could not begin. */
+  String pauseFor(int round, RoundState.Roster roster) {
+    return paused(
+        round,
+        "missing: "
+            + sites.stream()
+                .map(SiteName::new)
+                .filter(
+                    site ->
+                        !roster.connected().contains(site) || roster.excluded().containsKey(site))
+                .toList());
+  }
+
+  /**
+   * Why an analysis is paused after an attempt that failed: a site has refused, or it was the last
+   * of so many.
+   */
+  Optional<String> pauseAfter(int round, int failures, RoundEffect.RecordAttempt attempt) {
+    if (job.analysis() == null
+        || (failures < job.round().maxAttempts()
+            && attempt.tasks().values().stream()
+                .noneMatch(task -> task.state() instanceof SiteState.Refused))) {
+      return Optional.empty();
+    }
+    StringJoiner missing = new StringJoiner("; ").setEmptyValue(attempt.reason());
+    attempt
+        .tasks()
+        .forEach(
+            (site, task) -> {
+              if (task.receipt().isEmpty()) {
+                missing.add(site + ": " + task.state().reason());
+              }
+            });
+    return Optional.of(paused(round, missing.toString()));
+  }
+
+  private String paused(int round, String why) {
+    return "round %s of the analysis needs all its %s sites (%s). `tributary job resume %s` asks again; to go on without a site, submit a new job"
+        .formatted(round, job.round().cohort(), why, job.name());
+  }
+}
