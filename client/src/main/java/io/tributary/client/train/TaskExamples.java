@@ -62,7 +62,7 @@ final class TaskExamples {
             new InfillingExamples(
                 tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
         case CLASSIFICATION -> labelled(job, model, texts);
-        case CUSTOM, REGRESSION, STATISTICS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
+        case CUSTOM, REGRESSION, STATISTICS, ANALYSIS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
             throw new IllegalStateException("refused above");
       };
     } catch (IllegalArgumentException e) {

@@ -92,7 +92,7 @@ class JobSpecTest {
           name: shakespeare       | name: Big Job            | name is Big Job but must have
           seed: 7                 | update: {max-abs: 1e12, max-weight: 1099511627776} | leaves -22 after the point
           seed: 7                 | aggregation: {rule: krum, byzantine: 2} | round.quorum is 6 but the rule krum needs 7
-          seed: 7                 | zebra: 7                 | unknown key zebra: known keys here are aggregation, algorithm, data
+          seed: 7                 | zebra: 7                 | unknown key zebra: known keys here are aggregation, algorithm, analysis, data
           """)
   void refusesWithKeyValueBoundAndAdvice(String good, String bad, String message) {
     // Flow style stands in for the whole value of the model group.

@@ -1,7 +1,9 @@
 package io.tributary.simulation.virtual;
 
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.ForwardingLedger;
+import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.TaskRow;
 import java.util.List;
@@ -58,5 +60,14 @@ final class LedgerWatch extends ForwardingLedger {
   public void addRecord(String runId, int round, int attempt, String json) {
     super.addRecord(runId, round, attempt, json);
     recorded.accept(json);
+  }
+
+  /** Nobody could resume a simulation, so a pause ends it. */
+  @Override
+  public void setJobState(String runId, JobState state, String reason) {
+    if (state == JobState.PAUSED) {
+      throw UserErrorException.failed("the simulation cannot go on: " + reason, null);
+    }
+    super.setJobState(runId, state, reason);
   }
 }

@@ -1,0 +1,188 @@
+package io.tributary.client;
+
+import static io.tributary.client.SummedSites.ARM;
+import static io.tributary.client.SummedSites.findings;
+import static io.tributary.client.SummedSites.job;
+import static io.tributary.client.SummedSites.run;
+import static io.tributary.client.SummedSites.site;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.analysis.result.Regression;
+import io.tributary.common.analysis.result.SurvivalCurves;
+import io.tributary.common.analysis.result.TableOne;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SummedValues;
+import io.tributary.common.tls.SiteName;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What analyses name, withhold and refuse. */
+class AnalysisRulesTest {
+  private static final String LOGISTIC =
+      "method: logistic, outcome: ill, covariates: [age, " + ARM + "]";
+  private static final String RARE = "method: linear, outcome: cost, covariates: [marker]";
+  private static final String CURVE =
+      "method: kaplan-meier, time: time, event: died, grid: {step: 0.1, end: 3}";
+
+  @Test
+  void aFitTakesAHandfulOfRounds() throws IOException {
+    assertThat(run(LOGISTIC).header().round()).isLessThan(9);
+  }
+
+  @Test
+  void missingValuesCollinearityAndAbsentLevelsAreNamed() throws IOException {
+    Regression fit =
+        (Regression)
+            findings(
+                "method: logistic, outcome: ill, covariates: [age, months, {name: arm, values: [w, x, y, z]}]");
+    assertThat(fit.aliased()).containsExactly("months", "arm=w");
+    assertThat(fit.references()).containsEntry("arm", "x");
+    assertThat(fit.warnings().toString())
+        .contains(
+            "missing values: age 6, arm 5",
+            "months is constant or collinear",
+            "arm=z does not occur at c");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "method: linear, outcome: months, covariates: [age] | give the outcome exactly",
+        "method: linear, outcome: flat, covariates: [age] | the same in all rows",
+        "method: cox, time: time, event: died, covariates: [beds] | no covariate varies",
+        RARE + ", cells: pooled, least-cell: 60 | marker is the same in nearly all rows"
+      })
+  void anAnalysisWithoutAResultSaysWhy(String analysis, String why) throws IOException {
+    assertThat(run(analysis).header().failure()).contains(why);
+  }
+
+  @Test
+  void aRefusalNamesTheRuleButOnlyTheSiteLearnsTheColumn() {
+    SiteAnalysis<?> site = site(job(RARE), "a", 30);
+    assertThat(site.refusal().orElseThrow()).contains("at least 30 rows").doesNotContain("marker");
+    assertThat(site.verdicts().toString()).contains("marker");
+    assertThat(site(job(RARE + ", cells: pooled"), "a", 30).refusal()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "method: poisson, outcome: years, covariates: [] | whole number",
+        "method: poisson, outcome: visits, exposure: ill, covariates: [] | above 0",
+        "method: cox, time: wild, event: died, covariates: [age] | never negative",
+        "method: logistic, outcome: visits, covariates: [] | does not know in visits",
+        "method: table-one, columns: [weight] | no column for weight"
+      })
+  void impossibleValuesAreRefused(String analysis, String why) {
+    assertThatThrownBy(() -> run(analysis))
+        .isInstanceOf(TaskRefusedException.class)
+        .hasMessageContaining(why);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"site", "pooled"})
+  void mergedIntervalsHaveTrueCountsAndNoSmallOne(String cells) throws IOException {
+    List<SurvivalCurves.Point> fine =
+        ((SurvivalCurves) findings(CURVE + ", least-cell: 1")).curves().get(0).points();
+    List<SurvivalCurves.Point> merged =
+        ((SurvivalCurves) findings(CURVE + ", least-cell: 4, cells: " + cells))
+            .curves()
+            .get(0)
+            .points();
+    assertThat(merged).hasSizeBetween(3, fine.size() - 1);
+    long events = 0;
+    for (SurvivalCurves.Point point : merged) {
+      assertThat(List.of(point.events(), point.censored())).doesNotContain(1L, 2L, 3L);
+      events += point.events();
+      assertThat(events)
+          .isEqualTo(
+              fine.stream()
+                  .filter(at -> at.time() <= point.time())
+                  .mapToLong(SurvivalCurves.Point::events)
+                  .sum());
+    }
+  }
+
+  @Test
+  void aSiteChecksTheGridThatItIsOffered() throws IOException {
+    JobSpec job = job(CURVE);
+    long[] allAgree = LongStream.generate(() -> 3).limit(60).toArray();
+    float[] state =
+        AnalysisState.first(SummedValues.plan(job), List.of("a", "b", "c"))
+            .after(allAgree)
+            .weights();
+    assertThatThrownBy(() -> site(job, "a", 10).answer(new SiteName("a"), 2, state))
+        .hasMessageContaining("small cell");
+  }
+
+  @Test
+  void aRareLevelIsWithheldWithItsComplementAndItsTotal() throws IOException {
+    TableOne table =
+        (TableOne)
+            findings(
+                "method: table-one, least-cell: 30, columns: [{name: marker, values: [0, 1]}]");
+    for (TableOne.Part part : List.of(table.all(), table.sites().get(0))) {
+      assertThat(part.columns().get(0).levels())
+          .hasSize(2)
+          .allMatch(level -> level.count() == null);
+    }
+    assertThat(table.warnings().toString()).contains("marker are withheld");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "statistics: false | " + LOGISTIC + " | policy.analyses",
+        "analyses: [cox] | " + LOGISTIC + " | policy.analyses",
+        "max-epsilon: 1, analyses: [logistic] | " + LOGISTIC + " | allowed",
+        "columns: [age, arm] | " + LOGISTIC + " | [ill]",
+        "least-sum: 3, analyses: [logistic] | " + LOGISTIC + " | not masked",
+        "max-rounds: 5 | " + LOGISTIC + " | max-rounds",
+        "least-cell: 11 | " + CURVE + " | analysis.least-cell is 10",
+        "least-cell: 10 | " + CURVE + ", cells: pooled | pooled-cells"
+      })
+  void thePolicyDecides(String policy, String analysis, String word) {
+    assertThat(
+            ConfigReader.readYamlText(
+                    ("{" + policy + "}").getBytes(StandardCharsets.UTF_8),
+                    SitePolicy.class,
+                    "policy")
+                .objectionToModel(job(analysis))
+                .orElse("allowed"))
+        .contains(word);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "| round: {cohort: 3, quorum: 2} | every site",
+        "| round: {cohort: 3}, rounds: 5 | rounds is stated",
+        "| round: {cohort: 3}, model: {preset: mlp} | model is stated",
+        "ties: efron | round: {cohort: 3} | does not use it",
+        "cells: pooled | round: {cohort: 3} | privacy.masked",
+        "sites: [a] | round: {cohort: 3} | names of 3 sites"
+      })
+  void aJobThatDoesNotHoldTogetherIsRefused(String more, String rest, String why) {
+    assertThatThrownBy(
+            () ->
+                JobSpec.fromYaml(
+                    "{name: j, analysis: {%s, %s}, %s}"
+                        .formatted(LOGISTIC, Objects.toString(more, ""), rest)))
+        .hasMessageContaining(why);
+  }
+}
