@@ -32,8 +32,10 @@ class FileReferencesTest {
   @ParameterizedTest
   @MethodSource("references")
   void everyKeyHasARowAndEveryRowAKey(String page, Class<?> type) throws IOException {
-    assertThat(Manual.firstColumn(page, "key"))
-        .containsExactlyInAnyOrderElementsOf(keys("", type).toList());
+    List<String> rows = Manual.firstColumn(page, "key");
+    List<String> keys = keys("", type).toList();
+    assertThat(keys).as("keys without a row").filteredOn(key -> !rows.contains(key)).isEmpty();
+    assertThat(rows).doesNotHaveDuplicates().isSubsetOf(keys);
   }
 
   @ParameterizedTest
