@@ -1,6 +1,8 @@
 package io.tributary.client.process;
 
+import io.tributary.common.runtime.ChildLog;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.runtime.LineReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -69,7 +71,8 @@ final class Child {
     this.lastHeardNanos = new AtomicLong(nanoTime.getAsLong());
     this.hook = new Thread(this::killTree, "trainer-process-end");
     Runtime.getRuntime().addShutdownHook(hook);
-    this.errors = Daemons.start("trainer-process-errors", this::readErrors);
+    this.errors =
+        Daemons.start("trainer-process-errors", () -> log.drain(process.getErrorStream()));
     Daemons.start("trainer-process-reader", this::readMessages);
     Daemons.start("trainer-process-writer", this::writeMessages);
   }
@@ -257,17 +260,6 @@ final class Child {
   private void tell(Heard last) {
     while (!heard.offer(last)) {
       heard.poll();
-    }
-  }
-
-  private void readErrors() {
-    try (InputStream err = process.getErrorStream()) {
-      LineReader lines = new LineReader(err, ChildLog.LONGEST_LINE);
-      for (LineReader.Line line = lines.next(); line != null; line = lines.next()) {
-        log.line(line);
-      }
-    } catch (IOException e) {
-      LOG.debug("its standard error is closed", e);
     }
   }
 

@@ -1,6 +1,8 @@
-package io.tributary.client.process;
+package io.tributary.common.runtime;
 
 import io.tributary.common.config.OneLine;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -8,13 +10,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a trainer's process writes to its standard error, on its way into the site's log: lines cut
  * to {@link #LONGEST_LINE} bytes, {@value #BURST} at once and {@value #LINES_A_SECOND} a second
  * after that. The last lines are kept, to be told with its death. Safe on any thread.
  */
-final class ChildLog {
+public final class ChildLog {
   static final int LONGEST_LINE = 500;
   static final int BURST = 100;
   static final int LINES_A_SECOND = 10;
@@ -28,10 +31,22 @@ final class ChildLog {
   private long fullAt;
   private long dropped;
 
-  ChildLog(Consumer<String> log, LongSupplier nanoTime) {
+  public ChildLog(Consumer<String> log, LongSupplier nanoTime) {
     this.log = log;
     this.nanoTime = nanoTime;
     this.fullAt = nanoTime.getAsLong();
+  }
+
+  /** Logs a stream until it ends. */
+  public void drain(InputStream errors) {
+    try (errors) {
+      LineReader lines = new LineReader(errors, LONGEST_LINE);
+      for (LineReader.Line line = lines.next(); line != null; line = lines.next()) {
+        line(line);
+      }
+    } catch (IOException e) {
+      LoggerFactory.getLogger(ChildLog.class).debug("its standard error is closed", e);
+    }
   }
 
   /** One line of it. */
@@ -59,7 +74,7 @@ final class ChildLog {
   }
 
   /** Its last lines, oldest first. */
-  synchronized List<String> lastLines() {
+  public synchronized List<String> lastLines() {
     return List.copyOf(last);
   }
 }

@@ -1,4 +1,4 @@
-package io.tributary.client.process;
+package io.tributary.common.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

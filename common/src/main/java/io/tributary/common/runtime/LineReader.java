@@ -1,11 +1,11 @@
-package io.tributary.client.process;
+package io.tributary.common.runtime;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
 /** Cuts a process's output into lines of bounded length, whatever the process writes. */
-final class LineReader {
+public final class LineReader {
   private static final int BUFFER_BYTES = 64 << 10;
 
   private final InputStream in;
@@ -19,7 +19,7 @@ final class LineReader {
    *
    * @param longest bytes of a line, without its end
    */
-  LineReader(InputStream in, int longest) {
+  public LineReader(InputStream in, int longest) {
     this.in = in;
     this.longest = longest;
   }
@@ -31,13 +31,13 @@ final class LineReader {
    * @param cut whether it is longer and only its beginning is here
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Line(byte[] bytes, boolean cut) {}
+  public record Line(byte[] bytes, boolean cut) {}
 
   /**
    * The next line, or null at the end. What follows the last line feed is a line too, so that the
    * last words of a dying process are not lost.
    */
-  Line next() throws IOException {
+  public Line next() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     boolean cut = false;
     boolean any = false;
