@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -133,5 +134,14 @@ public record EngineRules(
     }
     String path = directory.resolve(python).normalize().toString();
     return new EngineRules(kind, path, device, precision, compile, environment, limits);
+  }
+
+  /** The variables of a process on so many threads. */
+  Map<String, String> variables(int threads) {
+    Map<String, String> all = new TreeMap<>();
+    all.put("OMP_NUM_THREADS", Integer.toString(threads));
+    all.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID"); // as the driver counts
+    all.putAll(environment);
+    return all;
   }
 }

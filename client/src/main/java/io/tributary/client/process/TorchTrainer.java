@@ -60,11 +60,14 @@ public final class TorchTrainer implements LocalTrainer {
 
   private final ModelTrainer own;
   private final EngineRules rules;
+  private final String device;
   private final Path exchange;
   private final ProcessTrainer process;
   private volatile String toldOfJob;
 
-  private TorchTrainer(ModelTrainer own, EngineRules rules, Path exchange, ProcessTrainer process) {
+  private TorchTrainer(
+      ModelTrainer own, EngineRules rules, String device, Path exchange, ProcessTrainer process) {
+    this.device = device;
     this.own = own;
     this.rules = rules;
     this.exchange = exchange;
@@ -101,7 +104,11 @@ public final class TorchTrainer implements LocalTrainer {
       return choice.device() == null
           ? own
           : new TorchTrainer(
-              own, rules, exchange, process(rules, choice.device(), threads, exchange));
+              own,
+              rules,
+              choice.device(),
+              exchange,
+              process(rules, choice.device(), threads, exchange));
     } catch (UserErrorException e) {
       own.close();
       throw e;
@@ -115,6 +122,10 @@ public final class TorchTrainer implements LocalTrainer {
    */
   public static String describe(EngineRules rules) {
     return EngineChoice.of(rules, GpuCard.installed(), EngineTrials.INSTALLED).words();
+  }
+
+  String device() {
+    return device;
   }
 
   static boolean isMissing(String python) {
@@ -153,7 +164,8 @@ public final class TorchTrainer implements LocalTrainer {
       try (ProcessTrainer process = process(plain, device, 1, exchange)) {
         return software
             + "; product agrees, "
-            + TrialSteps.run(scratch.path(), own -> new TorchTrainer(own, plain, exchange, process))
+            + TrialSteps.run(
+                    scratch.path(), own -> new TorchTrainer(own, plain, device, exchange, process))
                 .verdict();
       }
     }
@@ -187,12 +199,11 @@ public final class TorchTrainer implements LocalTrainer {
       command.add("--compile");
     }
     Map<String, String> environment = new TreeMap<>();
-    environment.put("OMP_NUM_THREADS", Integer.toString(threads));
-    environment.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID"); // as the driver counts
+
     // Compiled code is executed: it must not lie where other users can write.
     environment.put("TORCHINDUCTOR_CACHE_DIR", exchange.resolve("compiled").toString());
     environment.put("TMPDIR", exchange.toString());
-    environment.putAll(rules.environment());
+    environment.putAll(rules.variables(threads));
     return new ProcessTrainer(
         NAME,
         ProgramFile.of(Files.isDirectory(jar) ? jar.resolve(SOURCE) : jar),
@@ -208,6 +219,10 @@ public final class TorchTrainer implements LocalTrainer {
    * @throws TaskRefusedException with what it lacks
    */
   public static void requireAble(EngineRules rules, JobSpec job) {
+    if (job.model().base() != null) {
+      PretrainedEngines.requireEngine(rules, job.modelConfig());
+      return;
+    }
     boolean needsEngine = !job.asksStatistics() && !(job.modelConfig() instanceof ExternalConfig);
     String missing = rules.kind() == EngineRules.Kind.PYTORCH && needsEngine ? missing(job) : null;
     if (missing != null) {
@@ -221,11 +236,9 @@ public final class TorchTrainer implements LocalTrainer {
   /** What the package lacks for a job, in the job's words; null if nothing. */
   private static String missing(JobSpec job) {
     if (job.protectsRecords()) {
-      return "privacy.protect record, because nobody can check the gradients of another process";
+      return "privacy.protect record for a model without model.from";
     }
-    if (job.model().base() != null) {
-      return "model.from";
-    }
+
     ModelConfig model = job.modelConfig();
     if (model instanceof TableConfig table) {
       return table.image() == null ? "models of tables (data.features)" : null;
@@ -257,11 +270,15 @@ public final class TorchTrainer implements LocalTrainer {
   }
 
   /**
-   * Whether PyTorch trains a job.
+   * Whether this trainer's process trains a job. With {@code model.from} the site's own trainer
+   * does, on one of the {@link PretrainedEngines}.
    *
    * @throws TaskRefusedException if it cannot, and the site has not left the choice open
    */
   private boolean takes(JobSpec job) {
+    if (job.model().base() != null) {
+      return false;
+    }
     requireAble(rules, job);
     String missing = missing(job);
     if (missing != null && !job.name().equals(toldOfJob)) {

@@ -40,6 +40,10 @@ public record TuningRules(
           "feedforward.router",
           "head");
 
+  /** The linear layers of a plain block: what {@code model.from} adapts by default. */
+  public static final List<String> BLOCK_LAYERS =
+      List.of("attention.input", "attention.output", "feedforward.input", "feedforward.output");
+
   private static final int MAX_RANK = 4096;
 
   /** What is trained. */

@@ -1,0 +1,107 @@
+package io.tributary.client.process;
+
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.model.Architecture;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.ModelEngines;
+import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.torch.TorchEngine;
+import io.tributary.training.torch.TorchRuntime;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Chooses what computes each model of {@code model.from} at a site. */
+public final class PretrainedEngines implements LanguageModelEngine.Factory, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PretrainedEngines.class);
+
+  private final EngineRules rules;
+  private final boolean prefersPyTorch;
+  private final TorchRuntime runtime; // null with engine: dl4j
+  private volatile boolean installed;
+
+  /**
+   * Starts nothing yet.
+   *
+   * @param chosen by {@link TorchTrainer#choose}; where {@code auto} has chosen DL4J, PyTorch gets
+   *     only what that lacks, on the CPU
+   */
+  public PretrainedEngines(EngineRules rules, LocalTrainer chosen, int threads) {
+    this.rules = rules;
+    this.prefersPyTorch = chosen instanceof TorchTrainer;
+    this.runtime =
+        rules.kind() == EngineRules.Kind.DL4J
+            ? null
+            : runtime(
+                rules, chosen instanceof TorchTrainer torch ? torch.device() : "cpu", threads);
+  }
+
+  private static TorchRuntime runtime(EngineRules rules, String device, int threads) {
+    ProcessLimits limits = rules.limits().ofProcess();
+    return new TorchRuntime(
+        arguments ->
+            ProcessCommand.of(
+                    Stream.concat(Stream.of(rules.python()), arguments.stream()).toList(),
+                    Path.of("").toAbsolutePath(),
+                    rules.variables(threads),
+                    System.getenv())
+                .builder(limits.memoryBytes()),
+        new TorchRuntime.Options(
+            device, rules.precision() == EngineRules.Precision.BF16, limits.silenceMillis()),
+        reason ->
+            new TaskRefusedException(
+                "this site runs the model on its PyTorch engine, but " + reason));
+  }
+
+  /** Refuses a model that DL4J lacks at a site that has nothing else. */
+  static void requireEngine(EngineRules rules, ModelConfig model) {
+    if (rules.kind() == EngineRules.Kind.DL4J && Architecture.of(model).isPresent()) {
+      throw new TaskRefusedException(
+          "model_type %s needs the PyTorch engine: this site must run `%s` and state engine: {kind: pytorch, python: PATH} in its file"
+              .formatted(model.base().architecture().type(), TorchRuntime.INSTALL));
+    }
+  }
+
+  /**
+   * Refuses a model that only PyTorch may compute here, unless the libraries are there. A lack is
+   * not remembered, so that installing needs no restart.
+   */
+  public void requireAble(ModelConfig model) {
+    requireEngine(rules, model);
+    if (!installed && needsPyTorch(model)) {
+      runtime.require();
+      installed = true;
+    }
+  }
+
+  private boolean needsPyTorch(ModelConfig model) {
+    return Architecture.of(model).isPresent()
+        || (model.base() != null && rules.kind() == EngineRules.Kind.PYTORCH);
+  }
+
+  @Override
+  public LanguageModelEngine open(TextModelConfig model, int batchSize, boolean forTraining) {
+    if (needsPyTorch(model) || (model.base() != null && prefersPyTorch)) {
+      try {
+        return new TorchEngine(runtime, (TransformerConfig) model, forTraining);
+      } catch (TaskRefusedException e) {
+        if (needsPyTorch(model)) {
+          throw e;
+        }
+        LOG.warn("engine=dl4j by engine: auto, because {}", e.getMessage());
+      }
+    }
+    return ModelEngines.dl4j(model, batchSize, forTraining);
+  }
+
+  @Override
+  public void close() {
+    if (runtime != null) {
+      runtime.close();
+    }
+  }
+}

@@ -1,0 +1,50 @@
+package io.tributary.training.export;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.Json;
+import io.tributary.training.pretrained.BaseSource;
+import io.tributary.training.torch.TorchExport;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** A {@link TunedDirectory} of an architecture that only transformers knows, and so writes. */
+final class ArchitectureDirectory {
+  private ArchitectureDirectory() {}
+
+  static void write(TunedDirectory plan, float[] weights, Path directory) throws IOException {
+    TransformerConfig config = plan.config();
+    BaseSource base = BaseSource.of(config.base());
+    Map<String, byte[]> files = base.smallFiles();
+    ObjectNode padding = Json.MAPPER.createObjectNode();
+    files.remove("config.json");
+    if (!config.head().languageModel()) {
+      files.remove("generation_config.json");
+      if (config.causal()) {
+        TunedDirectory.namePadding(base.tokenizer(), padding, files);
+      }
+    }
+    if (plan.asAdapter()) {
+      TunedDirectory.keepOnlyForAdapter(files);
+    }
+    new TorchExport(
+            plan.asAdapter(),
+            plan.type() != WeightType.F32,
+            plan.classes(),
+            padding.isEmpty() ? null : padding.get("pad_token_id").asInt())
+        .write(config, weights, directory);
+    try (Stream<Path> written = Files.list(directory)) {
+      for (Path file : written.toList()) {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+          channel.force(true);
+        }
+      }
+    }
+    TunedDirectory.writeFiles(files, directory);
+  }
+}

@@ -1,0 +1,119 @@
+package io.tributary.training.pretrained;
+
+import io.tributary.common.model.BaseFiles;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.HeadRules;
+import io.tributary.training.tokens.TokenizerFile;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.stream.IntStream;
+
+/**
+ * The files of a checkpoint of any architecture, for the engine that leaves their meaning to
+ * transformers.
+ */
+public final class BaseSource {
+  private final SourceFiles files;
+
+  /** Where a safetensors file begins, which may be inside a base model's file. */
+  public record Shard(String file, long start) {}
+
+  /**
+   * The head for a job.
+   *
+   * @param classes null for a language model and for a number
+   * @param trained whether it is the checkpoint's own classifier
+   */
+  public record Head(HeadRules rules, List<String> classes, boolean trained) {}
+
+  private BaseSource(SourceFiles files) {
+    this.files = files;
+    files.tensors().close(); // checks every header
+  }
+
+  /** Those of a Hugging Face directory. */
+  public static BaseSource in(Path directory) {
+    return new BaseSource(SourceFiles.in(directory));
+  }
+
+  /** Those of a base model that {@link BaseFiles} finds. */
+  public static BaseSource of(BaseModel base) {
+    return new BaseSource(SourceFiles.packedIn(BaseFiles.locate(base)));
+  }
+
+  /** The {@code config.json} of a directory that may have nothing else yet. */
+  public static String config(Path directory) {
+    return HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)).keys().toString();
+  }
+
+  /** Its {@code config.json}. */
+  public String config() {
+    return files.json(SourceFiles.CONFIG).keys().toString();
+  }
+
+  /** Its weights. */
+  public List<Shard> shards() {
+    return files.shardStarts();
+  }
+
+  /** Configuration, tokenizer and chat template by their file names, as they came. */
+  public SortedMap<String, byte[]> smallFiles() {
+    return files.smallContents();
+  }
+
+  /** Its tokenizer's file, with the special tokens that the model states. */
+  public TokenizerFile tokenizer() {
+    return StatedTokens.tokenizer(files);
+  }
+
+  /** How a job names its tokenizer. */
+  public String tokenizerDigest() {
+    return TokenizerFile.digest(files.read(SourceFiles.TOKENIZER));
+  }
+
+  /** The head for a job's kind and classes; either may be null. */
+  public Head head(HeadRules.Kind kind, List<String> wanted) {
+    HuggingFaceConfig config = files.json(SourceFiles.CONFIG);
+    // transformers leaves the default of two labels out.
+    Optional<TaskHead> own =
+        TaskHead.stated(
+            config,
+            config.has("id2label")
+                ? config.group("id2label").node().size()
+                : config.size("num_labels", 2));
+    TaskHead head = TaskHead.chosen(kind, wanted, own, false);
+    return new Head(
+        head.kind().languageModel()
+            ? HeadRules.languageModel(head.kind(), false)
+            : HeadRules.ofFamily(head.kind(), head.logits()),
+        head.classes(),
+        own.equals(Optional.of(head)));
+  }
+
+  /** The base model that these files pack into. */
+  public BaseModel measured(String name, String revision, Head head) {
+    BaseImport.Packed packed = BaseImport.packed(files);
+    return new BaseModel(name, revision, packed.digest(), packed.bytes(), false, head.trained());
+  }
+
+  /**
+   * Refuses the tokenizer of a larger model. Added tokens may lie beyond, as Gemma 3's for images
+   * does.
+   */
+  public void requireVocabulary(int size) {
+    int tokens = BaseImport.packed(files).tokens();
+    if (tokens > size
+        && !IntStream.range(size, tokens).allMatch(tokenizer().added()::containsKey)) {
+      BaseImport.requireTokens(files, tokens, size);
+    }
+  }
+
+  /** Packs them, unless the cache has that base model. */
+  public void keep(BaseModel base) {
+    if (!BaseFiles.holds(base.in(BaseFiles.cache()), base)) {
+      BaseImport.keep(files, base);
+    }
+  }
+}

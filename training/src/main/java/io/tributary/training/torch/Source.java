@@ -1,0 +1,24 @@
+package io.tributary.training.torch;
+
+import io.tributary.common.model.HeadRules;
+import io.tributary.training.pretrained.BaseSource;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What transformers builds a model from.
+ *
+ * @param config the text of {@code config.json}
+ * @param outputs of a head that is no language model's
+ * @param tied null leaves it to the configuration
+ */
+record Source(
+    String config,
+    List<BaseSource.Shard> shards,
+    String head,
+    @Nullable Integer outputs,
+    @Nullable Boolean tied) {
+  static Source of(BaseSource files, HeadRules head, @Nullable Boolean tied) {
+    return new Source(files.config(), files.shards(), head.kind().toString(), head.classes(), tied);
+  }
+}

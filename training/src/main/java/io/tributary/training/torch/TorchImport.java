@@ -1,0 +1,140 @@
+package io.tributary.training.torch;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.Architecture;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.BaseSource;
+import io.tributary.training.pretrained.Checkpoint;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a base model of a Hugging Face directory: as {@link BaseImport} does for the native
+ * families, and for all others by asking transformers what they consist of.
+ */
+public final class TorchImport {
+  /** A sweep resolves one model many times. */
+  private static final Map<List<Object>, Described> DESCRIBED = new ConcurrentHashMap<>();
+
+  record Described(
+      String type,
+      Stack stack,
+      int vocabulary,
+      int width,
+      int layers,
+      int heads,
+      int inner,
+      int positions,
+      String output,
+      List<Architecture.Tensor> tensors) {}
+
+  private TorchImport() {}
+
+  /**
+   * Refuses what {@code config.json} alone shows to be unsupported here, before weights are fetched
+   * for it.
+   */
+  public static void requireSupported(Path directory) {
+    if (Checkpoint.isNative(directory)) {
+      BaseImport.requireSupported(directory);
+    } else {
+      ask(directory.toString(), "check", Map.of("config", BaseSource.config(directory)));
+    }
+  }
+
+  /**
+   * Checks a model, and packs it unless the cache has it.
+   *
+   * @param wanted the job's classes; null takes the model's own
+   * @param kind of the head; null takes the model's own, or for other classes a classifier
+   */
+  public static BaseImport of(
+      Path directory,
+      String name,
+      @Nullable String revision,
+      @Nullable List<String> wanted,
+      HeadRules.@Nullable Kind kind) {
+    if (Checkpoint.isNative(directory)) {
+      return BaseImport.of(directory, name, revision, wanted, kind);
+    }
+    try {
+      BaseSource files = BaseSource.in(directory);
+      BaseSource.Head head = files.head(kind, wanted);
+      BaseModel packed = files.measured(name, revision, head);
+      Described described =
+          DESCRIBED.computeIfAbsent(
+              List.of(packed.digest(), head), any -> describe(name, files, head));
+      TransformerConfig model = model(described, packed, head.rules(), files.tokenizerDigest());
+      files.requireVocabulary(described.vocabulary());
+      files.keep(model.base());
+      return new BaseImport(model, head.classes());
+    } catch (IllegalArgumentException e) {
+      throw UserErrorException.usage(name + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static Described describe(String name, BaseSource files, BaseSource.Head head) {
+    JsonNode answer =
+        ask(
+            name,
+            "describe",
+            Map.of("source", Source.of(files, head.rules(), null), "keepsHead", head.trained()));
+    return ConfigReader.readJson(
+        answer.path("model").toString().getBytes(StandardCharsets.UTF_8), Described.class, name);
+  }
+
+  private static JsonNode ask(String name, String word, Object body) {
+    JsonNode answer = LocalTorch.runtime().ask(word, body);
+    if (answer.has("refused")) {
+      throw UserErrorException.usage(name + ": " + TorchRuntime.reason(answer));
+    }
+    return answer;
+  }
+
+  /**
+   * The parts of its blocks keep their defaults, and mean nothing: the sizes serve estimates of
+   * memory.
+   */
+  private static TransformerConfig model(
+      Described described, BaseModel packed, HeadRules head, String tokenizer) {
+    int positions = Math.min(described.positions(), TransformerConfig.MAX_SIZE);
+    BaseModel base =
+        Kinds.with(
+            packed,
+            "architecture",
+            new Architecture(
+                described.type(),
+                positions,
+                described.output(),
+                Architecture.grouped(described.tensors())));
+    return new TransformerConfig(
+        described.vocabulary(),
+        described.width(),
+        described.layers(),
+        described.heads(),
+        described.inner(),
+        positions,
+        described.stack(),
+        null,
+        null,
+        null,
+        null,
+        head,
+        null,
+        TuningRules.lora(8, 16, TuningRules.BLOCK_LAYERS.toArray(String[]::new)),
+        tokenizer,
+        base);
+  }
+}

@@ -1,0 +1,141 @@
+package io.tributary.training.torch;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.model.Architecture;
+import io.tributary.common.model.FrozenAdapters;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.tensor.Layout;
+import io.tributary.training.pretrained.BaseSource;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A model that is loaded in a process. The process keeps nothing that is not here too, so one that
+ * dies is replaced, and asked once more. For one thread, but for {@link #close}.
+ */
+final class TorchModel implements AutoCloseable {
+  private final TorchRuntime runtime;
+  private final TransformerConfig config;
+  private final int threads;
+  private final boolean trains;
+  private final ReentrantLock turn = new ReentrantLock();
+  private volatile @Nullable TorchProcess process;
+  private volatile boolean closed;
+  private float[] sent = TorchProcess.NOTHING;
+
+  private record Load(
+      Source source,
+      List<Binding> bindings,
+      int count,
+      @Nullable Integer rank,
+      @Nullable Double alpha,
+      int threads,
+      boolean trains) {}
+
+  /**
+   * Loads it at once: what fails whatever the data is must fail before a private task reads a
+   * record.
+   */
+  TorchModel(TorchRuntime runtime, TransformerConfig config, int threads, boolean trains) {
+    this.runtime = runtime;
+    this.config = config;
+    this.threads = threads;
+    this.trains = trains;
+    try {
+      load();
+    } catch (IOException e) {
+      throw runtime.failed(e);
+    }
+  }
+
+  private TorchProcess load() throws IOException {
+    Layout layout = FrozenAdapters.completed(config);
+    // Not the task's values: which shortcuts the process takes must not depend on when it was
+    // started.
+    float[] first = InitialWeights.create(config.layout(), 0);
+    Source source =
+        Source.of(
+            BaseSource.of(config.base()),
+            config.head(),
+            Architecture.of(config).isPresent() ? null : config.head().tied());
+    Load load =
+        new Load(
+            source,
+            Binding.all(config, layout),
+            first.length,
+            config.tuning().rank(),
+            config.tuning().alpha(),
+            threads,
+            trains);
+    TorchProcess taken = runtime.take();
+    try {
+      runtime.accepted(
+          taken.ask("load", load, FrozenAdapters.completed(layout, first), TorchProcess.NOTHING));
+    } catch (RuntimeException e) {
+      runtime.giveBack(taken);
+      throw e;
+    }
+    sent = first;
+    process = taken;
+    return taken;
+  }
+
+  /** Asks the model with these parameters, which travel only when they have changed. */
+  JsonNode ask(String word, Object body, float[] parameters, float[] into) {
+    turn.lock();
+    try {
+      try {
+        return once(word, body, parameters, into);
+      } catch (IOException died) {
+        return once(word, body, parameters, into);
+      }
+    } catch (IOException e) {
+      throw runtime.failed(e);
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  private JsonNode once(String word, Object body, float[] parameters, float[] into)
+      throws IOException {
+    if (closed) {
+      throw new IOException("it is stopping");
+    }
+    TorchProcess known = process;
+    TorchProcess running = known == null ? load() : known;
+    boolean changed = !Arrays.equals(sent, parameters);
+    try {
+      JsonNode answer = running.ask(word, body, changed ? parameters : TorchProcess.NOTHING, into);
+      if (changed) {
+        sent = answer.has("refused") ? TorchProcess.NOTHING : parameters.clone();
+      }
+      return runtime.accepted(answer);
+    } catch (IOException e) {
+      process = null;
+      throw e;
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    TorchProcess running = process;
+    process = null;
+    if (running == null) {
+      return;
+    }
+    if (turn.tryLock()) {
+      try {
+        runtime.giveBack(running);
+      } finally {
+        turn.unlock();
+      }
+    } else {
+      running.close();
+    }
+  }
+}

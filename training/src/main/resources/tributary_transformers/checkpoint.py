@@ -1,0 +1,150 @@
+"""Builds a model from a configuration and tensors. transformers is given no path and no name to look up."""
+
+import json
+from typing import Any
+
+import torch
+import transformers
+from transformers.models.auto import modeling_auto as auto
+
+from . import Json, RefusedError
+
+TYPES = {
+    "F64": torch.float64,
+    "F32": torch.float32,
+    "F16": torch.float16,
+    "BF16": torch.bfloat16,
+    "I64": torch.int64,
+    "I32": torch.int32,
+    "U8": torch.uint8,
+    "BOOL": torch.bool,
+}
+PROBLEMS = {
+    "classification": "single_label_classification",
+    "multi-label": "multi_label_classification",
+    "regression": "regression",
+}
+# These name code or files, or change the form of the results.
+IGNORED_KEYS = frozenset(
+    {
+        "attn_implementation",
+        "auto_map",
+        "custom_pipelines",
+        "dtype",
+        "experts_implementation",
+        "gradient_checkpointing",
+        "kernel_config",
+        "name_or_path",
+        "output_attentions",
+        "output_hidden_states",
+        "reference_compile",
+        "return_dict",
+        "torch_dtype",
+        "torchscript",
+        "transformers_weights",
+        "trust_remote_code",
+        "use_kernels",
+    }
+)
+
+
+def harmless(value: Any) -> Any:
+    """A configuration without the ignored keys and without private attributes, at any depth."""
+    if isinstance(value, list):
+        return [harmless(each) for each in value]
+    if not isinstance(value, dict):
+        return value
+    if value.keys() == {"__float__"}:  # how transformers writes infinity
+        return float(value["__float__"])
+    if value.get("quantization_config"):
+        raise RefusedError("config.json has quantization_config: name the checkpoint that is not quantized")
+    return {key: harmless(each) for key, each in value.items() if key not in IGNORED_KEYS and not key.startswith("_")}
+
+
+def configuration(text: str) -> Any:
+    keys = harmless(json.loads(text))
+    kind = str(keys.get("model_type"))
+    if kind not in transformers.CONFIG_MAPPING:
+        raise RefusedError(
+            f"model_type is {kind[:60]}, which transformers {transformers.__version__} does not have, "
+            "and a checkpoint's own code is never run: upgrade transformers, or take another model"
+        )
+    return transformers.CONFIG_MAPPING[kind].from_dict(keys)
+
+
+def is_encoder(config: Any) -> bool:
+    decodes = config.is_encoder_decoder or getattr(config, "is_decoder", False) or getattr(config, "causal", False)
+    return config.model_type in auto.MODEL_FOR_MASKED_LM_MAPPING_NAMES and not decodes
+
+
+def model_class(config: Any, head: str) -> Any:
+    mappings: list[Any]
+    if head in PROBLEMS:
+        mappings = [auto.MODEL_FOR_SEQUENCE_CLASSIFICATION_MAPPING]
+    elif head == "token-classification":
+        mappings = [auto.MODEL_FOR_TOKEN_CLASSIFICATION_MAPPING]
+    elif head == "masked-lm":
+        mappings = [auto.MODEL_FOR_MASKED_LM_MAPPING] if is_encoder(config) else []
+    elif config.is_encoder_decoder:
+        mappings = [auto.MODEL_FOR_SEQ_TO_SEQ_CAUSAL_LM_MAPPING]
+    elif is_encoder(config):
+        raise RefusedError(
+            f"{config.model_type} is an encoder, which writes no text: state data.classes or an objective, "
+            "or let `tributary job new` draft the job from labelled texts"
+        )
+    else:
+        mappings = [auto.MODEL_FOR_CAUSAL_LM_MAPPING, auto.MODEL_FOR_IMAGE_TEXT_TO_TEXT_MAPPING]
+    for mapping in mappings:
+        if type(config) in mapping:
+            return mapping[type(config)]
+    raise RefusedError(f"transformers has no {head} head for {config.model_type}: take another objective or model")
+
+
+def read_tensors(shards: list[Json]) -> dict[str, torch.Tensor]:
+    """The library for safetensors cannot begin inside a file. Java has checked these headers."""
+    tensors = {}
+    for shard in shards:
+        with open(shard["file"], "rb") as file:
+            file.seek(shard["start"])
+            header = json.loads(file.read(int.from_bytes(file.read(8), "little")))
+            header.pop("__metadata__", None)
+            first = file.tell()
+            for name, entry in header.items():
+                if entry["dtype"] not in TYPES:
+                    raise RefusedError(f"{name} is stored as {entry['dtype']}: name a checkpoint that is not quantized")
+                tensor = torch.empty(entry["shape"], dtype=TYPES[entry["dtype"]])
+                file.seek(first + entry["data_offsets"][0])
+                file.readinto(tensor.view(-1).view(torch.uint8).numpy().data)
+                tensors[name] = tensor.float() if tensor.is_floating_point() else tensor
+    return tensors
+
+
+def load(source: Json) -> tuple[Any, set[str]]:
+    """Returns the model in float32 without dropout, and the parameters that the checkpoint has not filled."""
+    config, head = configuration(source["config"]), source["head"]
+    kind = model_class(config, head)
+    if kind.config_class is config.sub_configs.get("text_config"):
+        config = config.get_text_config()
+    if source["outputs"]:
+        config.num_labels, config.problem_type = source["outputs"], PROBLEMS.get(head)
+    if source["tied"] is not None:
+        config.tie_word_embeddings = source["tied"]
+    torch.manual_seed(0)
+    model, report = kind.from_pretrained(
+        None,
+        config=config,
+        state_dict=read_tensors(source["shards"]),
+        dtype=torch.float32,
+        ignore_mismatched_sizes=True,
+        output_loading_info=True,
+    )
+    unfilled = set(report["missing_keys"]) | {each[0] for each in report["mismatched_keys"]}
+    return model.eval().requires_grad_(False), unfilled & dict(model.named_parameters()).keys()
+
+
+def require_filled(unfilled: set[str]) -> None:
+    if unfilled:
+        raise RefusedError(
+            f"{len(unfilled)} tensors such as {min(unfilled)} are missing in the checkpoint, or do not fit "
+            "its config.json: take a checkpoint that has them, or another objective"
+        )

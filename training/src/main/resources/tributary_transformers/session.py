@@ -1,0 +1,116 @@
+"""The requests. One model is loaded at a time."""
+
+import gc
+import warnings
+from importlib import metadata
+from typing import Any
+
+import torch
+import transformers
+
+from . import Json, RefusedError, checkpoint
+from .decoding import Decoder
+from .describe import describe
+from .export import export
+from .forward import NO_TARGET, Forward
+from .tuned import Tuned
+
+NOTHING = torch.empty(0)
+
+
+class Loaded:
+    """A loss that is not finite is answered as null, because JSON has no NaN."""
+
+    def __init__(self, order: Json, values: torch.Tensor, device: torch.device, bf16: bool) -> None:
+        self.tuned, self.bf16 = Tuned(order, values, device), bf16
+        self.forward = Forward(self.tuned.model, order["source"]["head"])
+        self.forward.choose_shortcuts()
+        self.decoder: Decoder | None = None
+        if order["trains"]:  # a private task cannot report an error once it reads records
+            example = {**self.forward.invented(8), "values": [0] * (order["source"]["outputs"] or 0)}
+            self.gradient({"examples": [example], "targets": 1})
+
+    def gradient(self, body: Json) -> tuple[Json, torch.Tensor]:
+        flat = torch.zeros(self.tuned.count, device=self.tuned.device)
+        total = flat.new_zeros((), dtype=torch.float64)
+        for indices in self.forward.micro_batches(body["examples"]):
+            examples = [body["examples"][index] for index in indices]
+            with torch.autocast(flat.device.type, torch.bfloat16) if self.bf16 else torch.enable_grad():
+                logits = self.forward.logits(examples)
+            loss = self.forward.loss(logits, examples) / body["targets"]
+            self.tuned.add_gradient(loss, flat)
+            total += loss.detach()
+        return {"loss": total.item() if total.isfinite() else None}, flat
+
+    @torch.no_grad()
+    def logits(self, body: Json) -> tuple[Json, torch.Tensor]:
+        rows: dict[int, torch.Tensor] = {}
+        for indices in self.forward.micro_batches(body["examples"]):
+            examples = [body["examples"][index] for index in indices]
+            counts = [sum(target != NO_TARGET for target in each["targets"]) for each in examples]
+            rows.update(zip(indices, torch.split(self.forward.logits(examples).cpu(), counts), strict=True))
+        return {}, torch.cat([rows[index] for index in sorted(rows)]) if rows else NOTHING
+
+    @torch.no_grad()
+    def score(self, body: Json) -> tuple[Json, torch.Tensor]:
+        total, right = torch.zeros((), dtype=torch.float64), 0
+        for indices in self.forward.micro_batches(body["examples"]):
+            examples = [body["examples"][index] for index in indices]
+            logits = self.forward.logits(examples)
+            total += self.forward.loss(logits, examples).cpu()
+            right += int((logits.argmax(1) == self.forward.targets(examples)).sum())
+        return {"loss": total.item() if total.isfinite() else None, "right": right}, NOTHING
+
+    def next(self, body: Json) -> tuple[Json, torch.Tensor]:
+        self.decoder = self.decoder or Decoder(self.forward, body["cached"])
+        return {}, self.decoder.next([(tuple(each["source"]), tuple(each["tokens"])) for each in body["texts"]])
+
+    def export(self, body: Json) -> tuple[Json, torch.Tensor]:
+        export(self.tuned, self.forward, body)
+        return {}, NOTHING
+
+
+def usable_gpu() -> bool:
+    """Only a kernel that has run proves that this build and this driver fit the GPU."""
+    try:
+        return torch.cuda.is_available() and torch.ones(8, device="cuda").sum().item() == 8
+    except RuntimeError:
+        return False
+
+
+class Session:
+    def __init__(self, options: Json) -> None:
+        logging: Any = transformers.logging
+        logging.set_verbosity_error()
+        logging.disable_progress_bar()
+        warnings.simplefilter("ignore")
+        self.device = torch.device(options["device"] or ("cuda" if usable_gpu() else "cpu"))
+        self.bf16 = options["bf16"] and (self.device.type == "cpu" or torch.cuda.get_device_capability(self.device) >= (8, 0))
+        torch.backends.cudnn.allow_tf32 = False  # float32 means float32
+        self.loaded: Loaded | None = None
+
+    def answer(self, word: str, body: Json, given: bytearray) -> tuple[Json, memoryview]:
+        values = torch.frombuffer(given, dtype=torch.float32) if given else NOTHING
+        answer: Json = {}
+        result = NOTHING
+        if word == "hello":
+            versions = ", ".join(f"{name} {metadata.version(name)}" for name in ("torch", "transformers", "peft"))
+            answer = {"software": f"{versions} on {self.device}, {'bf16' if self.bf16 else 'float32'}"}
+        elif word == "check":
+            checkpoint.configuration(body["config"])
+        elif word == "describe":
+            answer = {"model": describe(body["source"], body["keepsHead"])}
+        elif word == "load":
+            torch.set_num_threads(body["threads"])
+            self.loaded = Loaded(body, values, self.device, self.bf16)
+        elif word == "unload":
+            self.loaded = None
+            gc.collect()
+            torch.cuda.empty_cache()
+        elif self.loaded is None:
+            raise RefusedError(f"{word} is asked before a model is loaded")
+        else:
+            if given:
+                self.loaded.tuned.assign(values)
+            answer, result = getattr(self.loaded, word)(body)
+        return answer, result.cpu().contiguous().view(-1).numpy().data

@@ -1,0 +1,71 @@
+"""A base model with PEFT's adapters, whose trained tensors are bound to a job's flat vector."""
+
+from typing import Any
+
+import peft
+import torch
+import transformers
+
+from . import Json, RefusedError, checkpoint
+
+
+class Binding:
+    """Some columns of a matrix in the flat vector are a parameter's first values, or are added to them."""
+
+    def __init__(self, place: Json, parameter: torch.Tensor) -> None:
+        self.place, self.parameter = place, parameter.requires_grad_(place["trained"])
+        self.start = self.theirs(parameter).clone() if place["adds"] else None
+
+    def ours(self, flat: torch.Tensor) -> torch.Tensor:
+        place = self.place
+        matrix = flat.as_strided((place["rows"], place["columns"]), (place["stride"], 1), place["offset"])
+        return matrix.T if place["transposed"] else matrix
+
+    def theirs(self, tensor: torch.Tensor) -> torch.Tensor:
+        rows, columns = self.place["rows"], self.place["columns"]
+        return tensor.detach().view(-1)[: rows * columns].view(columns if self.place["transposed"] else rows, -1)
+
+    def assign(self, flat: torch.Tensor) -> None:
+        self.theirs(self.parameter).copy_(self.ours(flat) if self.start is None else self.start + self.ours(flat))
+
+
+class Tuned:
+    def __init__(self, order: Json, first_values: torch.Tensor, device: torch.device) -> None:
+        self.model, unfilled = checkpoint.load(order["source"])
+        self.count, self.device = order["count"], device
+        names = [place["name"] for place in order["bindings"]]
+        known = dict(self.model.named_parameters(remove_duplicate=False))
+        for name in names:
+            if name.replace(".lora_A", "").replace(".lora_B", "") not in known:
+                raise RefusedError(
+                    f"the job trains {name}, which transformers {transformers.__version__} does not have: "
+                    "install the version with which the job was submitted"
+                )
+        checkpoint.require_filled(unfilled - {place["name"] for place in order["bindings"] if not place["adds"]})
+        self.adapted = [name.removesuffix(".lora_A.weight") for name in names if ".lora_A." in name]
+        self.adapter: Any = None
+        if self.adapted:
+            config = peft.LoraConfig(r=order["rank"], lora_alpha=order["alpha"], target_modules=self.adapted)
+            self.adapter = peft.get_peft_model(self.model, config)
+        self.model.to(device).eval().requires_grad_(False)
+        known = {}
+        for name, parameter in self.model.named_parameters(remove_duplicate=False):
+            parameter.data = parameter.data.contiguous()
+            known[name.replace(".default.", ".").replace(".base_layer.", ".")] = parameter
+        self.bindings = [Binding(place, known[place["name"]]) for place in order["bindings"]]
+        self.trained = [binding for binding in self.bindings if binding.place["trained"]]
+        first_values = first_values.to(device)
+        for binding in self.bindings:
+            binding.assign(first_values)
+
+    def assign(self, flat: torch.Tensor) -> None:
+        flat = flat.to(self.device)
+        for binding in self.trained:
+            binding.assign(flat)
+
+    def add_gradient(self, loss: torch.Tensor, flat: torch.Tensor) -> None:
+        """Nothing is kept on the parameters, so no gradient reaches the next record's, even after an error."""
+        gradients = torch.autograd.grad(loss, [binding.parameter for binding in self.trained], allow_unused=True)
+        for binding, gradient in zip(self.trained, gradients, strict=True):
+            if gradient is not None:
+                binding.ours(flat).add_(binding.theirs(gradient.contiguous()))

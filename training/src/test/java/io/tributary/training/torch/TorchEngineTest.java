@@ -1,0 +1,341 @@
+package io.tributary.training.torch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.common.privacy.NoisySum;
+import io.tributary.common.store.Json;
+import io.tributary.training.engine.DecodingEngine;
+import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.InfillingExamples;
+import io.tributary.training.examples.TextTokens;
+import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.export.ModelExport;
+import io.tributary.training.export.WeightType;
+import io.tributary.training.finetune.FineTuningEngine;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.BaseTokenizers;
+import io.tributary.training.pretrained.TinyCheckpoints;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Against DL4J where that has the family, and else against transformers and PEFT as their users
+ * call them.
+ */
+@Tag("slow")
+@Timeout(600)
+class TorchEngineTest {
+  private static final String PYTHON = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
+  private static final Map<String, String> TASKS =
+      Map.of(
+          "text",
+          "",
+          "class",
+          ", data: {classes: [a, b, c]}",
+          "tags",
+          ", data: {entities: [PER]}",
+          "labels",
+          ", objective: multi-label, data: {classes: [a, b, c]}",
+          "number",
+          ", objective: regression, data: {label: {mean: 3, deviation: 2}}");
+
+  @TempDir static Path directory;
+  private static Process oracle;
+
+  @BeforeAll
+  static void writeCheckpoints() throws IOException {
+    assumeTrue(
+        PYTHON != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with transformers and PEFT");
+    System.setProperty("tributary.python", PYTHON);
+    oracle =
+        new ProcessBuilder(PYTHON, "src/test/python/architectures_oracle.py", directory.toString())
+            .redirectError(directory.resolve("errors").toFile())
+            .start();
+    LocalTorch.runtime().require(); // both import side by side
+    assertThat(oracle.inputReader(StandardCharsets.UTF_8).readLine())
+        .as(Files.readString(directory.resolve("errors")))
+        .isEqualTo("written");
+  }
+
+  @AfterAll
+  static void end() {
+    System.clearProperty("tributary.python");
+    if (oracle != null) {
+      oracle.destroy();
+    }
+  }
+
+  private static TransformerConfig model(Object from, String tuning, String task) {
+    return (TransformerConfig)
+        JobFiles.fromYaml(
+                "{name: a, rounds: 1, model: {from: '%s', context-length: 48, tuning: {%s}}%s}"
+                    .formatted(from, tuning, TASKS.get(task)),
+                directory,
+                "the job")
+            .modelConfig();
+  }
+
+  private static TorchEngine torch(TransformerConfig config) {
+    return new TorchEngine(LocalTorch.runtime(), config, true);
+  }
+
+  private static float[] gradient(LanguageModelEngine engine, float[] weights, TokenBatch batch) {
+    float[] gradient = new float[weights.length];
+    assertThat(engine.lossAndGradient(weights, batch, gradient)).isPositive();
+    return gradient;
+  }
+
+  private static void assertClose(float[] found, float[] expected) {
+    assertThat(found).hasSameSizeAs(expected);
+    double error =
+        IntStream.range(0, found.length)
+            .mapToDouble(i -> Math.pow(found[i] - expected[i], 2))
+            .sum();
+    assertThat(Math.sqrt(error / NoisySum.squares(expected, 0, expected.length))).isLessThan(1e-4);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "llama, kind: lora, text",
+    "llama, targets: [head], text",
+    "llama, kind: full, class",
+    "qwen2, freeze-a: true, text",
+    "qwen2, kind: bias-only, number",
+    "qwen3, kind: full, text",
+    "qwen3, kind: lora, tags",
+    "gpt2, kind: lora, class",
+    "gpt2, kind: full, text",
+    "bert, kind: full, labels",
+    "bert, kind: head-only, tags",
+    "distilbert, freeze-a: true, class",
+    "roberta, kind: full, number",
+    "xlm-roberta, kind: lora, class"
+  })
+  void aNativeFamilyHasTheLogitsAndGradientsOfDl4j(String family, String tuning, String task) {
+    TransformerConfig config = model(family, tuning, task);
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+    TokenBatch batch = RandomBatch.of(config, 9, 40, 2, 33).batch();
+    batch.setType(0, 7, 1);
+    try (TorchEngine torch = torch(config);
+        FineTuningEngine dl4j = new FineTuningEngine(config)) {
+      assertClose(torch.logits(weights, batch), dl4j.logits(weights, batch));
+      assertClose(gradient(torch, weights, batch), gradient(dl4j, weights, batch));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "t5, kind: lora, text",
+    "t5, kind: full, text",
+    "t5, kind: lora, class",
+    "gemma2, kind: lora, text",
+    "gemma2, freeze-a: true, class",
+    "modernbert, kind: lora, tags",
+    "modernbert, kind: head-only, labels",
+    "mpnet, kind: lora, number",
+    "mpnet, kind: bias-only, class",
+    "fnet, kind: lora, class"
+  })
+  void anotherArchitectureIsExportedWithTheLossAndGradientThatItHasHere(
+      String type, String tuning, String task, @TempDir Path out) throws IOException {
+    TransformerConfig config = model(type, tuning, task);
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+    float[] gradient = new float[weights.length];
+    RandomBatch data = RandomBatch.of(config, 9, 40, 7, 33);
+    double loss;
+    try (TorchEngine torch = torch(config)) {
+      loss = torch.lossAndGradient(weights, data.batch(), gradient);
+      if (torch.scoresItself()) {
+        assertThat(torch.score(weights, data.batch()).loss() / data.batch().targetCount())
+            .isCloseTo(loss, within(1e-4));
+      }
+    }
+    export(config, ModelExport.Format.SAFETENSORS, weights, out.resolve("merged"));
+    if (config.tuning().kind() == TuningRules.Kind.LORA) {
+      export(config, ModelExport.Format.PEFT, weights, out.resolve("adapter"));
+      export(config, ModelExport.Format.PEFT, gradient, out.resolve("gradient"));
+    }
+    double scale = Math.pow(config.head().spread(), 2); // an export answers in the label's unit
+    Files.writeString(
+        out.resolve("case.json"),
+        Json.of(
+            Map.of(
+                "source",
+                directory.resolve(type).toString(),
+                "examples",
+                data.examples(),
+                "loss",
+                loss * scale,
+                "scale",
+                scale,
+                "trained",
+                config.tuning().freezesA() ? "lora_B" : "lora_")));
+    oracle.outputWriter(StandardCharsets.UTF_8).append(out + "\n").flush();
+    assertThat(oracle.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("agrees");
+  }
+
+  private static void export(
+      TransformerConfig config, ModelExport.Format format, float[] weights, Path out)
+      throws IOException {
+    ModelExport.plan("a", config, format, WeightType.F32, out).write(weights, out);
+  }
+
+  private static float[] logits(TransformerConfig config, float[] weights) {
+    try (TorchEngine torch = torch(config)) {
+      return torch.logits(weights, RandomBatch.of(config, 9, 5).batch());
+    }
+  }
+
+  @Test
+  void aTrainedHeadIsKeptUnlessTheJobHasOtherClasses(@TempDir Path out) throws IOException {
+    TransformerConfig config = model("mpnet", "kind: lora", "class");
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+    export(config, ModelExport.Format.SAFETENSORS, weights, out);
+    TransformerConfig again = model(out, "kind: lora", "text");
+    assertClose(logits(again, InitialWeights.create(again.layout(), 3)), logits(config, weights));
+    assertThat(model(out, "kind: lora", "class").isInBase("classifier.out_proj.weight")).isFalse();
+    assertThat(again.base().architecture().positions()).isEqualTo(64);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t5", "gemma2"})
+  void theCacheChangesNoLogitOfABeamSearch(String type) {
+    TransformerConfig config = model(type, "kind: lora", "text");
+    assertClose(searched(config, true), searched(config, false));
+  }
+
+  private static float[] searched(TransformerConfig config, boolean cached) {
+    try (TorchDecoder decoder =
+        new TorchDecoder(
+            LocalTorch.runtime(), config, TinyCheckpoints.shaken(config.layout(), 5), 3, cached)) {
+      int[][] prompts = {{20, 21, 22}, {30}, {40, 41}};
+      if (config.stack() == Stack.ENCODER_DECODER) {
+        decoder.encode(prompts);
+      }
+      float[] logits = decoder.prefill(prompts);
+      for (int step = 0; step < 8; step++) {
+        decoder.reorder(new int[] {2, 0, 0});
+        logits = decoder.step(new int[] {50 + step, step == 3 ? DecodingEngine.IDLE : 60, 70});
+      }
+      return logits;
+    }
+  }
+
+  @Test
+  void aRecordsGradientHasTheSameBitsAfterOtherRecordsErrorsAndAKill() {
+    TransformerConfig config = model("gemma2", "kind: lora", "text");
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+    TokenBatch record = RandomBatch.of(config, 11).batch();
+    TokenBatch other = RandomBatch.of(config, 40).batch();
+    try (TorchEngine torch = torch(config)) {
+      float[] first = gradient(torch, weights, record);
+      float[] spoilt = new float[weights.length];
+      Arrays.fill(spoilt, Float.NaN);
+      assertThat(torch.lossAndGradient(spoilt, other, new float[weights.length])).isNaN();
+      other.setInput(0, 1, 98_765);
+      assertThatThrownBy(() -> gradient(torch, weights, other))
+          .hasMessageContaining("the model lacks")
+          .hasMessageNotContaining("98765");
+      assertThat(gradient(torch, weights, record)).isEqualTo(first);
+
+      List<ProcessHandle> engines =
+          ProcessHandle.current()
+              .children()
+              .filter(
+                  child -> child.info().commandLine().orElse("").contains("tributary_transformers"))
+              .toList();
+      assertThat(engines).isNotEmpty().allMatch(ProcessHandle::destroyForcibly);
+      assertThat(gradient(torch, weights, record)).isEqualTo(first);
+    }
+  }
+
+  private static Path withKeys(String type, String keys, Path copy) throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve(type))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(file.getFileName()));
+      }
+    }
+    File config = copy.resolve("config.json").toFile();
+    Json.MAPPER.writeValue(
+        config,
+        Json.MAPPER
+            .readerForUpdating(Json.MAPPER.readTree(config))
+            .readValue(keys.replace('\'', '"')));
+    return copy;
+  }
+
+  @Test
+  void keysThatNameCodeAreNeitherFollowedNorExported(@TempDir Path copy) throws IOException {
+    withKeys(
+        "gemma2",
+        "{'auto_map': {'AutoConfig': 'own.A', 'AutoModelForCausalLM': 'own.B'}, 'attn_implementation': 'own_kernel', '_attn_implementation_internal': 'own_kernel', 'transformers_weights': 'own.bin'}",
+        copy);
+    Files.writeString(copy.resolve("own.py"), "import os\nos._exit(7)\n");
+    TransformerConfig config = model(copy, "kind: lora", "text");
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+    assertThat(logits(config, weights))
+        .isEqualTo(logits(model("gemma2", "kind: lora", "text"), weights));
+    export(config, ModelExport.Format.SAFETENSORS, weights, copy.resolve("out"));
+    assertThat(copy.resolve("out/config.json")).content().doesNotContain("\"own");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "gemma2 | {'model_type': 'own', 'auto_map': {'AutoConfig': 'own.A'}} | own code is never run",
+        "gemma2 | {'quantization_config': {'quant_method': 'gptq'}} | not quantized",
+        "gemma2 | {'intermediate_size': 40} | do not fit its config.json",
+        "gemma2 | {'hidden_size': 'wide'} | hidden_size",
+        "modernbert | {} | is an encoder"
+      })
+  void aCheckpointThatCannotServeIsRefusedWithTheReason(
+      String type, String keys, String reason, @TempDir Path copy) {
+    assertThatThrownBy(() -> model(withKeys(type, keys, copy), "kind: lora", "text"))
+        .isInstanceOf(UserErrorException.class)
+        .hasMessageContaining(reason);
+  }
+
+  @Test
+  void spansOfRunningTextGetTheSentinelsOfT5InTheirOrder() {
+    TransformerConfig config = model("t5", "kind: lora", "text");
+    TokenMarks marks = BaseTokenizers.with(config.base(), TokenMarks::of);
+    TokenBatch batch = TokenBatch.of(config, 1);
+    new InfillingExamples(TextTokens.ofIds(IntStream.range(8, 56).toArray()), marks, 48, 0.3, 0, 1)
+        .training(1, 0)
+        .fill(0, batch, 0);
+    assertThat(
+            IntStream.range(0, 48)
+                .filter(batch::sourcePresent)
+                .map(batch::source)
+                .filter(id -> id < 8))
+        .containsExactly(7, 6, 5, 2);
+  }
+}
