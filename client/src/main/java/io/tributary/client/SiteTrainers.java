@@ -8,6 +8,8 @@ import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.process.EngineRules;
+import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessTrainer;
 import io.tributary.client.process.TorchTrainer;
@@ -52,6 +54,7 @@ public final class SiteTrainers implements LocalTrainer {
   private final LocalTrainer texts;
   private LocalTrainer statistics;
   private DataSource source;
+  private PretrainedEngines pretrained;
   private final Map<String, LocalTrainer> byProgram;
 
   /**
@@ -112,6 +115,8 @@ public final class SiteTrainers implements LocalTrainer {
     SiteTrainers all = new SiteTrainers(texts, byProgram);
     all.source = config.data();
     all.statistics = new Counting(statistics(config));
+    all.pretrained = new PretrainedEngines(config.engine(), texts, engine.threads());
+    engine.computeWith(all.pretrained);
     return all;
   }
 
@@ -146,6 +151,9 @@ public final class SiteTrainers implements LocalTrainer {
 
     @Override
     public LocalTrainer open(SiteConfig config) {
+      if (config.engine().kind() != EngineRules.Kind.DL4J) {
+        return SiteTrainers.open(config); // its Python and its device are its own
+      }
       int threads = config.training().threadsOrAllCores();
       return SiteTrainers.open(
           config,
@@ -214,6 +222,9 @@ public final class SiteTrainers implements LocalTrainer {
             "this site has no texts and no table: its own file states no data, so it takes jobs"
                 + " with model.external alone");
       }
+      if (pretrained != null) {
+        pretrained.requireAble(job.modelConfig());
+      }
       return texts;
     }
     LocalTrainer trainer = byProgram.get(external.program());
@@ -231,6 +242,9 @@ public final class SiteTrainers implements LocalTrainer {
     byProgram.values().forEach(LocalTrainer::close);
     if (texts != null) {
       texts.close();
+    }
+    if (pretrained != null) {
+      pretrained.close();
     }
   }
 

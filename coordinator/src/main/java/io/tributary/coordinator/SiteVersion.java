@@ -2,6 +2,7 @@ package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
@@ -31,6 +32,7 @@ record SiteVersion(List<String> capabilities) {
                     job.analysis() != null ? Caller.ANALYSES : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
+                    needsPeft(job.model()) ? Caller.PEFT : null,
                     job.model().base() != null && job.model().base().chatFormat() != null
                         ? Caller.CHAT
                         : null)
@@ -41,6 +43,11 @@ record SiteVersion(List<String> capabilities) {
             "its client lacks "
                 + what.replace(Caller.BASE_MODELS, "model.from")
                 + ": this site must upgrade Tributary");
+  }
+
+  private static boolean needsPeft(ModelSpec model) {
+    return (model.tuning() != null && model.tuning().freezesA())
+        || (model.base() != null && model.base().architecture() != null);
   }
 
   /** The stored bytes, whose digest the log names, wherever the site can read them. */

@@ -6,6 +6,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.FineTuningEngine;
+import io.tributary.training.torch.TorchEngine;
 
 /**
  * Computes loss and accuracy of batches: adds up cross-entropy and right answers. Of a model that
@@ -39,6 +40,11 @@ final class AnswerEvaluator {
     if (model instanceof FineTuningEngine sliced) {
       sliced.logitsAtTargets(parameters, batch, (logits, slot) -> addSlot(logits, 0, batch, slot));
       countEntities(batch);
+    } else if (model instanceof TorchEngine torch && torch.scoresItself()) {
+      TorchEngine.Score score = torch.score(parameters, batch);
+      loss += score.loss();
+      right += score.right();
+      targets += batch.targetCount();
     } else {
       add(model.logits(parameters, batch), batch);
     }

@@ -7,6 +7,8 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.recurrent.RecurrentEngine;
 import io.tributary.training.samediff.SameDiffEngine;
+import io.tributary.training.torch.LocalTorch;
+import io.tributary.training.torch.TorchEngine;
 
 /** Opens the engine of any model: the default {@link LanguageModelEngine.Factory}. */
 public final class ModelEngines {
@@ -19,6 +21,14 @@ public final class ModelEngines {
    * @param forTraining whether gradients will be asked for
    */
   public static LanguageModelEngine open(
+      TextModelConfig config, int batchSize, boolean forTraining) {
+    return LocalTorch.computes(config)
+        ? new TorchEngine(LocalTorch.runtime(), (TransformerConfig) config, forTraining)
+        : dl4j(config, batchSize, forTraining);
+  }
+
+  /** The same, but never PyTorch. */
+  public static LanguageModelEngine dl4j(
       TextModelConfig config, int batchSize, boolean forTraining) {
     if (config.base() != null) {
       return new FineTuningEngine((TransformerConfig) config);

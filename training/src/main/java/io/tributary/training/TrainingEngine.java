@@ -40,7 +40,7 @@ public final class TrainingEngine implements AutoCloseable {
 
   private final int threads;
   private final int encodingThreads;
-  private final LanguageModelEngine.Factory engines;
+  private LanguageModelEngine.Factory engines;
   private final long featureBytes;
   ParameterUpdate.Moments moments = ParameterUpdate.Moments.USUAL; // tests take others
 
@@ -82,6 +82,11 @@ public final class TrainingEngine implements AutoCloseable {
     this.encodingThreads = encodingThreads;
     this.engines = engines;
     this.featureBytes = featureBytes;
+  }
+
+  /** Names what opens the engines, before the first task: a site chooses by its own file. */
+  public void computeWith(LanguageModelEngine.Factory chosen) {
+    engines = chosen;
   }
 
   /** Takes up a model for the tasks to come, and frees what another one held. */

@@ -3,6 +3,7 @@ package io.tributary.cli.simulate;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.torch.LocalTorch;
 import java.util.Optional;
 
 /** How many sites of a simulation train at a time. */
@@ -11,6 +12,9 @@ public final class Workers {
 
   /** As many as there are cores for, with so many threads each, and memory. */
   public static int standard(JobSpec job, int threads) {
+    if (LocalTorch.computes(job.modelConfig())) {
+      return 1; // each would have a process, with a copy of the model
+    }
     int cores = Math.max(1, Runtime.getRuntime().availableProcessors() / Math.max(1, threads));
     return need(job).map(need -> Math.min(cores, need.enginesThatFit())).orElse(cores);
   }

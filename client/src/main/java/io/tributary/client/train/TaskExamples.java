@@ -9,6 +9,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.model.Architecture;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.examples.ExampleSource;
@@ -135,7 +136,7 @@ final class TaskExamples {
                       : "this site's is " + data.tokenizer()));
     }
     int ids = texts.marks().vocabularySize();
-    if (ids > model.vocabularySize()) {
+    if (ids > model.vocabularySize() && Architecture.of(model).isEmpty()) {
       throw new TaskRefusedException(
           "model.vocabulary-size is %s but the job's tokenizer has %s ids: raise it"
               .formatted(model.vocabularySize(), ids));

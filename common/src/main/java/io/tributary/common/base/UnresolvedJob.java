@@ -11,6 +11,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -32,8 +33,6 @@ public final class UnresolvedJob {
           "initial-weights",
           "personal",
           "chat-format");
-  private static final List<String> ALL_LINEAR =
-      List.of("attention.input", "attention.output", "feedforward.input", "feedforward.output");
 
   /**
    * A site's first task includes the base model's transfer, and a large model's step may take
@@ -158,7 +157,7 @@ public final class UnresolvedJob {
     fill(tuning, "kind", "lora");
     if (tuning.get("kind").asText().equals("lora")) {
       fill(tuning, "rank", 8);
-      fill(tuning, "targets", ALL_LINEAR);
+      fill(tuning, "targets", TuningRules.BLOCK_LAYERS);
     }
     ConfigReader.readJson(ConfigReader.toCanonicalJson(pretrained), ObjectNode.class, source)
         .properties()

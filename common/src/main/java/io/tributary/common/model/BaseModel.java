@@ -17,6 +17,7 @@ import java.nio.file.Path;
  * @param classifier whether it has a trained head for the job's classes, or for masked tokens
  * @param variant what is special in its family; null if nothing is
  * @param chatFormat the job's own, or that of its chat template; null if there is neither
+ * @param architecture null for the families that DL4J computes
  */
 public record BaseModel(
     String name,
@@ -26,7 +27,8 @@ public record BaseModel(
     boolean pooler,
     boolean classifier,
     BaseVariant variant,
-    ChatFormat chatFormat) {
+    ChatFormat chatFormat,
+    Architecture architecture) {
   /** The largest file: what the wire carries. */
   public static final long MAX_BYTES = 8L << 30;
 
@@ -58,7 +60,7 @@ public record BaseModel(
       boolean pooler,
       boolean classifier,
       BaseVariant variant) {
-    this(name, revision, digest, bytes, pooler, classifier, variant, null);
+    this(name, revision, digest, bytes, pooler, classifier, variant, null, null);
   }
 
   /** A base model with plain blocks. */

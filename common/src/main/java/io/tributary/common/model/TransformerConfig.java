@@ -170,7 +170,7 @@ public record TransformerConfig(
     Checks.range("model.heads", heads, 1, MAX_SIZE);
     Checks.range("model.feed-forward-width", feedForwardWidth, 1, MAX_SIZE);
     Checks.range("model.context-length", contextLength, 1, MAX_SIZE);
-    if (variant().headWidth() == null) {
+    if (variant().headWidth() == null && Architecture.of(this).isEmpty()) {
       requireMultiple("model.width", width, "model.heads", heads);
     }
     Checks.range("the width of all heads", (long) heads * headWidth(), 1, MAX_SIZE);
@@ -369,6 +369,9 @@ public record TransformerConfig(
    * it, which starts at zero: so nobody needs the base to make or aggregate a model.
    */
   public boolean isInBase(String tensor) {
+    if (base != null && base.architecture() != null) {
+      return base.architecture().holds(tensor);
+    }
     return base != null
         && !tensor.contains(".lora.")
         && (base.classifier() || !tensor.startsWith(ModelTensors.CLASSIFIER))

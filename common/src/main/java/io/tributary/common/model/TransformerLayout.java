@@ -16,10 +16,10 @@ import java.util.stream.Stream;
  */
 final class TransformerLayout {
   /** Standard deviation of initial weights, as in GPT-2. */
-  private static final double WEIGHT_DEVIATION = 0.02;
+  static final double WEIGHT_DEVIATION = 0.02;
 
   /** Called with each tensor. */
-  private interface Sink {
+  interface Sink {
     void tensor(String name, Initializer initializer, boolean trainable, Integer... shape);
   }
 
@@ -80,7 +80,9 @@ final class TransformerLayout {
               }
             });
     layout.describe();
-    if (config.tuning().kind() == TuningRules.Kind.LORA) {
+    if (Architecture.of(config).isPresent()) {
+      ArchitectureLayout.require(config.base().architecture(), config.tuning());
+    } else if (config.tuning().kind() == TuningRules.Kind.LORA) {
       List<String> missing = new ArrayList<>(config.tuning().targets());
       missing.removeAll(layout.adapted);
       if (!missing.isEmpty()) {
@@ -103,6 +105,10 @@ final class TransformerLayout {
   }
 
   private void describe() {
+    if (Architecture.of(config).isPresent()) {
+      ArchitectureLayout.describe(config.base().architecture(), tuning, sink);
+      return;
+    }
     int width = config.width();
     boolean embeddings = trainsAll() && !tuning.freezeEmbeddings();
     sink.tensor(ModelTensors.TOKEN_EMBEDDING, normal, embeddings, config.vocabularySize(), width);
@@ -270,15 +276,19 @@ final class TransformerLayout {
     String target = name.replaceFirst(".*\\.\\d+\\.", ""); // without its block's prefix
     if (tuning.targets().contains(target)) {
       adapted.add(target);
-      int rank = tuning.rank();
-      // As in the paper: the product starts at 0, so that training starts at the model as it is.
-      sink.tensor(
-          ModelTensors.loraDown(name),
-          new Initializer.Normal(1 / StrictMath.sqrt(in)),
-          !tuning.freezesA(),
-          in,
-          rank);
-      sink.tensor(ModelTensors.loraUp(name), ZEROS, true, rank, out);
+      adapter(sink, tuning, name, in, out);
     }
+  }
+
+  static void adapter(Sink sink, TuningRules tuning, String name, int in, int out) {
+    int rank = tuning.rank();
+    // As in the paper: the product starts at 0, so that training starts at the model as it is.
+    sink.tensor(
+        ModelTensors.loraDown(name),
+        new Initializer.Normal(1 / StrictMath.sqrt(in)),
+        !tuning.freezesA(),
+        in,
+        rank);
+    sink.tensor(ModelTensors.loraUp(name), ZEROS, true, rank, out);
   }
 }

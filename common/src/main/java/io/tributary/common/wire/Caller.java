@@ -30,6 +30,12 @@ public record Caller(
   /** The same for a job with a base model. */
   public static final String BASE_MODELS = "base-models/1";
 
+  /**
+   * The same for a job with {@code freeze-a}, or with an architecture that only transformers
+   * computes.
+   */
+  public static final String PEFT = "peft/1";
+
   /** The same for a base model with a chat format. */
   public static final String CHAT = "chat/1";
 
@@ -50,7 +56,8 @@ public record Caller(
 
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
-      List.of(PRIVATE_RECORDS, MASKED_SUMS, ANALYSES, BASE_MODELS, CHAT, TEXT_TASKS, TASK_JOBS);
+      List.of(
+          PRIVATE_RECORDS, MASKED_SUMS, ANALYSES, BASE_MODELS, CHAT, TEXT_TASKS, PEFT, TASK_JOBS);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
@@ -70,6 +77,7 @@ public record Caller(
           BASE_MODELS,
           CHAT,
           TEXT_TASKS,
+          PEFT,
           TASK_JOBS,
           JOB_NEWS,
           CONSENT,

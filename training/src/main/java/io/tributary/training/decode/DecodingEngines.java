@@ -5,6 +5,8 @@ import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.finetune.FineTunedDecoder;
 import io.tributary.training.samediff.SameDiffDecoder;
+import io.tributary.training.torch.LocalTorch;
+import io.tributary.training.torch.TorchDecoder;
 
 /** The engines that texts are continued with. */
 public final class DecodingEngines {
@@ -19,7 +21,7 @@ public final class DecodingEngines {
         config instanceof TransformerConfig transformer
             ? (config.base() == null
                 ? new SameDiffDecoder(transformer, parameters, sequences)
-                : new FineTunedDecoder(transformer, parameters, sequences, true))
+                : withBase(transformer, parameters, sequences, true))
             : uncached().open(config, parameters, sequences);
   }
 
@@ -28,6 +30,13 @@ public final class DecodingEngines {
     return (config, parameters, sequences) ->
         config.base() == null
             ? new UncachedDecoder(config, parameters, sequences, ModelEngines::open)
-            : new FineTunedDecoder((TransformerConfig) config, parameters, sequences, false);
+            : withBase((TransformerConfig) config, parameters, sequences, false);
+  }
+
+  private static DecodingEngine withBase(
+      TransformerConfig config, float[] parameters, int sequences, boolean cached) {
+    return LocalTorch.computes(config)
+        ? new TorchDecoder(LocalTorch.runtime(), config, parameters, sequences, cached)
+        : new FineTunedDecoder(config, parameters, sequences, cached);
   }
 }

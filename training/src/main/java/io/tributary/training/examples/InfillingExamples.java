@@ -45,7 +45,7 @@ public final class InfillingExamples extends WindowExamples {
     if (marks.sentinels() < 1) {
       throw new IllegalArgumentException(
           "the tokenizer has no sentinels, which infilling puts where spans are cut: use the"
-              + " tokenizer bytes");
+              + " tokenizer bytes, or with model.from give prompts and completions as data");
     }
     this.marks = marks;
     this.share = share;
@@ -60,17 +60,21 @@ public final class InfillingExamples extends WindowExamples {
     int at = window.start();
     int source = 0;
     int written = 0;
-    batch.setInput(sequence, 0, marks.begin());
+    batch.setInput(sequence, 0, Math.max(0, marks.begin())); // T5 has none, and begins with id 0
+
     for (int span = 0; span < spans; span++) {
       for (int i = 0; i < kept[span]; i++) {
         batch.setSource(sequence, source++, text().token(at++));
       }
-      int sentinel = marks.firstSentinel() + span;
+      int sentinel = marks.firstSentinel() + marks.sentinelStep() * span;
       batch.setSource(sequence, source++, sentinel);
       written = write(batch, sequence, written, sentinel);
       for (int i = 0; i < hidden[span]; i++) {
         written = write(batch, sequence, written, text().token(at++));
       }
+    }
+    for (int i = 0; i < marks.suffix().length && source < batch.length(); i++) {
+      batch.setSource(sequence, source++, marks.suffix()[i]);
     }
     batch.setTarget(sequence, written, marks.end());
   }

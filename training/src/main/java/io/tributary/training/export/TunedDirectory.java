@@ -51,15 +51,16 @@ record TunedDirectory(
 
   @Override
   public void write(float[] weights, Path out) throws IOException {
+    if (config.base().architecture() != null) {
+      NewTarget.directory(out, directory -> ArchitectureDirectory.write(this, weights, directory));
+      return;
+    }
     try (Checkpoint base = Checkpoint.of(config.base())) {
       TunedTensors tensors = new TunedTensors(base, config, weights);
       NewTarget.directory(
           out,
           directory -> {
-            for (Map.Entry<String, byte[]> file : smallFiles(base, tensors).entrySet()) {
-              Files.createDirectories(directory.resolve(file.getKey()).getParent());
-              DurableFiles.write(directory.resolve(file.getKey()), file.getValue());
-            }
+            writeFiles(smallFiles(base, tensors), directory);
             if (asAdapter) {
               HuggingFaceDirectory.write(
                   directory.resolve("adapter_config.json"), adapterConfig(base, tensors));
@@ -97,14 +98,8 @@ record TunedDirectory(
         namePadding(base.tokenizer(), model, files);
       }
     }
-    if (asAdapter) { // with these, transformers and sentence-transformers would look for whole
-      // weights here
-      files
-          .keySet()
-          .removeIf(
-              name ->
-                  name.equals(CONFIG)
-                      || name.matches("modules.json|.*sentence.*|1_Pooling/.*|2_Dense/.*"));
+    if (asAdapter) {
+      keepOnlyForAdapter(files);
     }
     files.put(
         asAdapter ? "base_config.json" : CONFIG,
@@ -127,8 +122,8 @@ record TunedDirectory(
    * In a batch, transformers finds a text's last token by the padding behind it, and GPT-2 has no
    * token for that.
    */
-  private static void namePadding(
-      TokenizerFile tokenizer, ObjectNode model, Map<String, byte[]> files) throws IOException {
+  static void namePadding(TokenizerFile tokenizer, ObjectNode model, Map<String, byte[]> files)
+      throws IOException {
     int pad =
         tokenizer.special().pad() == SpecialTokens.NONE
             ? tokenizer.special().end()
@@ -140,6 +135,23 @@ record TunedDirectory(
               .put("pad_token", tokenizer.added().get(pad))
               .put("padding_side", "right");
       files.put(TOKENIZER_CONFIG, settings.toPrettyString().getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  /** With the others, transformers and sentence-transformers would look for whole weights here. */
+  static void keepOnlyForAdapter(Map<String, byte[]> files) {
+    files
+        .keySet()
+        .removeIf(
+            name ->
+                name.equals(CONFIG)
+                    || name.matches("modules.json|.*sentence.*|1_Pooling/.*|2_Dense/.*"));
+  }
+
+  static void writeFiles(Map<String, byte[]> files, Path directory) throws IOException {
+    for (Map.Entry<String, byte[]> file : files.entrySet()) {
+      Files.createDirectories(directory.resolve(file.getKey()).getParent());
+      DurableFiles.write(directory.resolve(file.getKey()), file.getValue());
     }
   }
 

@@ -53,6 +53,9 @@ public final class FineTunedDecoder implements DecodingEngine {
    * shorter one.
    */
   public static int positions(TransformerConfig config) {
+    if (config.base().architecture() != null) {
+      return config.base().architecture().positions();
+    }
     if (config.layout().find(ModelTensors.POSITION_EMBEDDING).isPresent()) {
       return config.contextLength();
     }

@@ -8,6 +8,7 @@ import io.tributary.training.chat.ChatFormats;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
 import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.torch.TorchImport;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -109,11 +110,11 @@ public final class JobFiles {
                             progress.accept(
                                 "downloads %s: %d of %d MB"
                                     .formatted(file, done / 1_000_000, total / 1_000_000)),
-                        BaseImport::requireSupported));
+                        TorchImport::requireSupported));
     if (fetches) {
       progress.accept("checks " + job.from());
     }
-    return BaseImport.of(
+    return TorchImport.of(
         snapshot.directory(), job.from(), snapshot.commit(), job.classes(), job.head());
   }
 
@@ -133,6 +134,6 @@ public final class JobFiles {
           "model.from is the directory %s, which holds no whole model: name one with config.json and safetensors (merge an adapter first), or a model of Tributary's"
               .formatted(directory));
     }
-    return BaseImport.of(directory, job.from(), null, job.classes(), job.head());
+    return TorchImport.of(directory, job.from(), null, job.classes(), job.head());
   }
 }

@@ -12,6 +12,7 @@ import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.CheckpointImport;
+import io.tributary.training.torch.TorchImport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,7 +45,7 @@ public final class MergedBase {
               WeightType.F32,
               ours.path().resolve(ModelDirectory.TOKENIZER_FILE))
           .write(ours.weights(description), merged);
-      return BaseImport.of(merged, name, null, classes, kind);
+      return TorchImport.of(merged, name, null, classes, kind);
     } catch (IOException e) {
       throw UserErrorException.failed(
           "%s cannot be merged into a base model (%s): make room in the temporary directory"

@@ -30,7 +30,7 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
   /** By their sources' fingerprints: a sweep resolves one model many times. */
   private static final Map<String, Packed> PACKED = new ConcurrentHashMap<>();
 
-  private record Packed(String digest, long bytes, int tokens) {}
+  record Packed(String digest, long bytes, int tokens) {}
 
   /**
    * Refuses what {@code config.json} alone shows to be unsupported, before weights are fetched for
@@ -63,18 +63,13 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     SourceFiles files = SourceFiles.in(directory);
     try (Checkpoint checkpoint = new Checkpoint(files)) {
       TaskHead head = checkpoint.heads().chosen(kind, wanted);
-      Packed packed = PACKED.computeIfAbsent(files.fingerprint(), any -> measure(files));
+      Packed packed = packed(files);
       TransformerConfig model =
           checkpoint.model(
               new BaseModel(name, revision, packed.digest(), packed.bytes(), false, false), head);
       BaseModel base = model.base();
       List<Checkpoint.Part> parts = checkpoint.parts(model);
-      if (packed.tokens() > model.vocabularySize()) {
-        throw Malformed.unsupported(
-            files.path(SourceFiles.TOKENIZER),
-            "the tokenizer has %d tokens but the model %d: give the tokenizer that belongs to it"
-                .formatted(packed.tokens(), model.vocabularySize()));
-      }
+      requireTokens(files, packed.tokens(), model.vocabularySize());
       if (!BaseFiles.holds(base.in(BaseFiles.cache()), base)) {
         parts.stream()
             .filter(part -> model.isInBase(part.ours()))
@@ -102,6 +97,19 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     }
   }
 
+  static Packed packed(SourceFiles files) {
+    return PACKED.computeIfAbsent(files.fingerprint(), any -> measure(files));
+  }
+
+  static void requireTokens(SourceFiles files, int tokens, int vocabulary) {
+    if (tokens > vocabulary) {
+      throw Malformed.unsupported(
+          files.path(SourceFiles.TOKENIZER),
+          "the tokenizer has %d tokens but the model %d: give the tokenizer that belongs to it"
+              .formatted(tokens, vocabulary));
+    }
+  }
+
   private static Packed measure(SourceFiles files) {
     int tokens = StatedTokens.tokenizer(files).vocabularySize();
     MessageDigest sha256 = Sha256.begin();
@@ -125,7 +133,7 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     }
   }
 
-  private static void keep(SourceFiles files, BaseModel base) {
+  static void keep(SourceFiles files, BaseModel base) {
     try {
       DurableFiles.createOwnerOnlyDirectories(BaseFiles.cache());
       DurableFiles.write(base.in(BaseFiles.cache()), files::pack);

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -259,9 +258,7 @@ public final class Checkpoint implements AutoCloseable {
 
   /** Configuration, tokenizer and chat template by their file names, as they came. */
   public SortedMap<String, byte[]> smallFiles() {
-    SortedMap<String, byte[]> all = new TreeMap<>();
-    files.small().forEach(name -> all.put(name, files.read(name)));
-    return all;
+    return files.smallContents();
   }
 
   /** Its tokenizer's file, with the special tokens that the model states. */

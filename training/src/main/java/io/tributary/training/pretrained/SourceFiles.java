@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -242,10 +243,26 @@ final class SourceFiles {
     return HuggingFaceConfig.of(path(name), has(name) ? read(name) : new byte[] {'{', '}'});
   }
 
+  /** The contents of all files but the weights, by name. */
+  SortedMap<String, byte[]> smallContents() {
+    SortedMap<String, byte[]> all = new TreeMap<>();
+    small().forEach(name -> all.put(name, read(name)));
+    return all;
+  }
+
+  List<BaseSource.Shard> shardStarts() {
+    return weights().stream()
+        .map(shard -> new BaseSource.Shard(shard.file().toAbsolutePath().toString(), shard.start()))
+        .toList();
+  }
+
+  private List<Slice> weights() {
+    return slices.keySet().stream().filter(SHARD.asMatchPredicate()).map(slices::get).toList();
+  }
+
   /** Opens the tensors of all shards. */
   TensorFile tensors() {
-    List<Slice> shards =
-        slices.keySet().stream().filter(SHARD.asMatchPredicate()).map(slices::get).toList();
+    List<Slice> shards = weights();
     TensorFile all = open(shards.get(0));
     try {
       shards.subList(1, shards.size()).forEach(shard -> all.add(open(shard)));

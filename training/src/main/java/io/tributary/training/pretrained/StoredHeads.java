@@ -25,28 +25,12 @@ final class StoredHeads {
    * stray labels too.
    */
   Optional<TaskHead> trained() {
-    String architecture = config.keys().path("architectures").path(0).asText();
-    boolean tags = architecture.endsWith("ForTokenClassification");
-    List<Long> shape =
-        tensors.shape((tags ? names.tagger() : names.classifier()) + ".weight").orElse(List.of());
-    if (!(tags || architecture.endsWith("ForSequenceClassification"))
-        || shape.size() != 2
-        || shape.get(0) < (tags ? 2 : 1)
-        || shape.get(0) > HeadRules.MAX_CLASSES) {
-      return Optional.empty();
-    } else if (shape.get(0) == 1) {
-      return Optional.of(new TaskHead(HeadRules.Kind.REGRESSION, null));
-    }
-    HeadRules.Kind kind =
-        tags
-            ? HeadRules.Kind.TOKEN_CLASSIFICATION
-            : switch (config.text("problem_type")) {
-              case "", "single_label_classification" -> HeadRules.Kind.CLASSIFICATION;
-              case "multi_label_classification" -> HeadRules.Kind.MULTI_LABEL;
-              default -> null; // several numbers
-            };
-    return Optional.ofNullable(kind)
-        .map(known -> new TaskHead(known, ClassNames.of(config, Math.toIntExact(shape.get(0)))));
+    return tensors
+        .shape(
+            (TaskHead.isOf(config, "ForTokenClassification") ? names.tagger() : names.classifier())
+                + ".weight")
+        .filter(shape -> shape.size() == 2)
+        .flatMap(shape -> TaskHead.stated(config, shape.get(0)));
   }
 
   /** The head for a job's kind and classes; either may be null. */

@@ -46,6 +46,32 @@ record TaskHead(HeadRules.Kind kind, List<String> classes) {
             + ": state data.classes, or let `tributary job new` draft the job from labelled texts");
   }
 
+  /** The trained head with so many logits that a {@code config.json} states, if any. */
+  static Optional<TaskHead> stated(HuggingFaceConfig config, long logits) {
+    boolean tags = isOf(config, "ForTokenClassification");
+    if (!(tags || isOf(config, "ForSequenceClassification"))
+        || logits < (tags ? 2 : 1)
+        || logits > HeadRules.MAX_CLASSES) {
+      return Optional.empty();
+    } else if (logits == 1) {
+      return Optional.of(new TaskHead(HeadRules.Kind.REGRESSION, null));
+    }
+    HeadRules.Kind kind =
+        tags
+            ? HeadRules.Kind.TOKEN_CLASSIFICATION
+            : switch (config.text("problem_type")) {
+              case "", "single_label_classification" -> HeadRules.Kind.CLASSIFICATION;
+              case "multi_label_classification" -> HeadRules.Kind.MULTI_LABEL;
+              default -> null; // several numbers
+            };
+    return Optional.ofNullable(kind)
+        .map(known -> new TaskHead(known, ClassNames.of(config, Math.toIntExact(logits))));
+  }
+
+  static boolean isOf(HuggingFaceConfig config, String classEnding) {
+    return config.keys().path("architectures").path(0).asText().endsWith(classEnding);
+  }
+
   private boolean answers(List<String> wanted) {
     return wanted == null || (classes != null && Set.copyOf(classes).equals(Set.copyOf(wanted)));
   }
