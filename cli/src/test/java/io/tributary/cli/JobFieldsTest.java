@@ -112,7 +112,7 @@ class JobFieldsTest {
   private static void collect(String parent, Class<?> type, Set<String> fields) {
     for (RecordComponent component : type.getRecordComponents()) {
       String key = parent + kebab(component.getName());
-      if (key.equals("model.base")) {
+      if (key.equals("model.base") || key.matches("model.head.(pairs|mean|deviation)")) {
         continue; // nobody writes it: model.from becomes it
       }
       boolean choice = component.getType().isRecord();
