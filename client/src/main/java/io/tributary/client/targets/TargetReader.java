@@ -100,18 +100,17 @@ public final class TargetReader {
   }
 
   private Target classes(List<String> labels) {
+    if ( Set.copyOf(labels).size() < labels.size()
+        && labels.stream().map(Words::key).allMatch(Set.of("0", "1")::contains)) {
+      return unfit(
+          "have a list of 0 and 1 where their labels must stand: list the names of the classes that apply");
+    }
     List<String> unknown = unknown(labels);
     if (!unknown.isEmpty()) {
       return new Target.Unfit(
           "have labels that are not among the job's data.classes %s: add them there, or map them by the site's data.labels"
               .formatted(classes),
           unknown);
-    }
-    if (labels.size() == classes.size()
-        && Set.copyOf(labels).size() < labels.size()
-        && labels.stream().map(Words::key).allMatch(Set.of("0", "1")::contains)) {
-      return unfit(
-          "have a list of 0 and 1 where their labels must stand: list the names of the classes that apply");
     }
     return new Target.Classes(labels.stream().map(known::indexOf).toList());
   }
