@@ -91,7 +91,7 @@ def federate(name: str, keys: str, rows: list[Row]) -> tuple[Row, float, list[st
         )
     tributary(f"predict --model ~{name}.run --data ~all.jsonl --out ~{name}.out")
     answers = (HERE / f"{name}.out").read_text(encoding="utf-8").splitlines()
-    return result["scores"], result["heldOutLossFinal"], answers
+    return result["scores"], result["finalLoss"], answers
 
 
 def exported(name: str, kind: Any, inputs: Any, labels: Any) -> Any:

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** In what shape a site keeps its texts; {@code data.format} of its file. */
 public enum DataFormat {
@@ -43,6 +44,19 @@ public enum DataFormat {
       return FOLDERS;
     }
     return ofFile(path);
+  }
+
+  /** Whether a directory has CoNLL files at its top, and nothing else. */
+  static boolean holdsOnlyConll(Path directory) {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries
+          .filter(entry -> !DataFiles.hidden(entry))
+          .map(entry -> ofFile(entry) == CONLL && Files.isRegularFile(entry))
+          .reduce(Boolean::logicalAnd)
+          .orElse(false);
+    } catch (IOException e) {
+      return false; // whoever reads it says why
+    }
   }
 
   /** The format that a file's ending stands for, pictures aside. */

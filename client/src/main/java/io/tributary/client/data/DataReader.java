@@ -136,7 +136,7 @@ public final class DataReader {
         + source.format();
   }
 
-  /** A directory's format is never guessed by its files, so its owner may have meant another. */
+  /** A directory is never taken for a table by its files, so its owner may have meant another. */
   private static void warnOfTables(DataSource stated, List<Path> files, DataProblems problems) {
     long tables =
         files.stream().filter(file -> TextColumns.hasRows(DataFormat.ofFile(file))).count();

@@ -388,6 +388,9 @@ public record DataSource(
       return this;
     }
     DataFormat found = DataFormat.at(location());
+    if (found == DataFormat.FOLDERS && DataFormat.holdsOnlyConll(location())) {
+      found = DataFormat.CONLL;
+    }
     try {
       return Kinds.with(this, "format", found == DataFormat.TEXT ? formatOf(location()) : found);
     } catch (IllegalArgumentException e) {

@@ -176,4 +176,11 @@ class AnnotationsTest {
                     .collect(Collectors.joining("", "text,label\n", ""))));
     assertThat(texts.label(10_049)).isEqualTo("10049");
   }
+
+  @Test
+  void aDirectoryOfConllFilesNeedsNoFormat() throws IOException {
+    Files.writeString(directory.resolve("a.iob2"), "Ann B-PER\n");
+    assertThat(spans(read(DataSource.of(directory.toString())).annotated(0)))
+        .containsExactly("Ann/B-PER");
+  }
 }
