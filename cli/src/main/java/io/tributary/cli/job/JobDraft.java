@@ -105,11 +105,21 @@ public final class JobDraft {
         : entry
             + ", kind: number, "
             + scaling(found)
-            + (found.gaps() > 0 ? ", gap: " + Word.of(found.mean()) : "")
+            + (found.gaps() > 0 ? ", gap: " + Word.of(typical(found)) : "")
             + "}";
   }
 
+  private static double typical(Statistics.Summary of) {
+    return of.mean() != null
+        ? of.mean()
+        : of.range().stream().mapToDouble(Double::parseDouble).average().orElseThrow();
+  }
+
+  /** By the bins, where the mean is withheld. */
   private static String scaling(Statistics.Summary of) {
+    if (of.mean() == null && !of.range().isEmpty()) {
+      return "range: " + of.range();
+    }
     return of.deviation() == null || of.deviation() == 0
         ? null
         : "mean: " + Word.of(of.mean()) + ", deviation: " + Word.of(of.deviation());

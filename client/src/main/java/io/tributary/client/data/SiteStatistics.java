@@ -1,7 +1,9 @@
 package io.tributary.client.data;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.common.analysis.SmallCells;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -23,10 +25,8 @@ import java.time.Clock;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,26 +40,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers {@code objective: statistics} without any count below the least cell. The site chooses
- * the cells, not the job. Each column's answer is on disk before it leaves, and is repeated
- * whatever becomes of the table: two answers that differ by one patient show that patient.
+ * Answers {@code objective: statistics} without any cell below the least one; a number is true or
+ * withheld. The site chooses the cells, not the job. Each column's answer is on disk before it
+ * leaves, and is repeated whatever becomes of the table: two answers that differ by one patient
+ * show that patient.
  */
 public final class SiteStatistics {
   private static final Logger LOG = LoggerFactory.getLogger(SiteStatistics.class);
   private static final int DECIMALS = 15;
 
-  /** With so few different values left, count, sum and squares tell how often each occurs. */
-  private static final int SOLVABLE = 3;
-
   /** A column with at most so many different values, each several times on average, is a score. */
   private static final int SCORE_VALUES = 20;
 
-  /** Most of the variance that two records may make. */
-  private static final double DOMINANT = 0.75;
-
-  private record Kept(Statistics.Summary answer, String checksum) {
+  /**
+   * An answer without a format is of a version that left values out until the missing ones made a
+   * cell.
+   */
+  private record Kept(Statistics.Summary answer, String checksum, Integer format) {
     static Kept of(Statistics.Summary answer) {
-      return new Kept(answer, Sha256.hex(ConfigReader.toCanonicalJson(answer)));
+      return new Kept(answer, Sha256.hex(ConfigReader.toCanonicalJson(answer)), 2);
     }
   }
 
@@ -104,6 +103,15 @@ public final class SiteStatistics {
           kept = Kept.of(summary(table, asked, here));
           fresh.put(file, kept);
         }
+        if (kept.format() == null && kept.answer().gaps() == least) {
+          table = table == null ? readTable(job) : table;
+          kept =
+              Kept.of(
+                  corrected(
+                      kept.answer(),
+                      summary(table, asked, table.entries().of(asked.name(), false))));
+          fresh.put(file, kept);
+        }
         columns.add(named(kept.answer(), asked));
       }
       for (Path file : leaves ? fresh.keySet() : Set.<Path>of()) {
@@ -120,15 +128,39 @@ public final class SiteStatistics {
     return new Statistics(columns);
   }
 
+  /**
+   * If an old answer left values out, all but its counts are withheld: the difference from true
+   * figures would show those values.
+   */
+  private static Statistics.Summary corrected(Statistics.Summary old, Statistics.Summary now) {
+    return now.gaps() >= old.gaps()
+        ? old
+        : new Statistics.Summary(
+            old.name(),
+            now.date(),
+            now.count(),
+            now.gaps(),
+            Map.of(),
+            old.width(),
+            0,
+            "0",
+            "0",
+            null,
+            null);
+  }
+
   private Path fileOf(String column) {
     return directory.resolve(Sha256.hex(column.getBytes(StandardCharsets.UTF_8)) + ".json");
   }
 
   private static Kept read(Path file) throws IOException {
-    Kept kept =
-        ConfigReader.readJson(
-            BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES), Kept.class, file.toString());
-    if (kept.answer() == null || !kept.equals(Kept.of(kept.answer()))) {
+    byte[] json = BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES);
+    Kept kept = ConfigReader.readJson(json, Kept.class, file.toString());
+    JsonNode stored = ConfigReader.readJson(json, JsonNode.class, file.toString()).path("answer");
+    // Mean and deviation are derived anew when it is read, so the checksum is held against the
+    // text.
+    if (kept.answer() == null
+        || !Sha256.hex(ConfigReader.toCanonicalJson(stored)).equals(kept.checksum())) {
       throw new IOException(file + " is damaged");
     }
     return kept;
@@ -209,11 +241,11 @@ public final class SiteStatistics {
     }
     List<String> words = new ArrayList<>();
     double[] values =
-        thinned(
-            asked.values() == null
+        (asked.values() == null
                 ? numbers(table, asked.name())
-                : categories(table, here, asked.values(), words),
-            table.rows());
+                : categories(table, here, asked.values(), words))
+            .sorted()
+            .toArray();
 
     BigDecimal width = asked.values() == null ? width(values) : null;
     DoubleFunction<String> cell =
@@ -225,12 +257,8 @@ public final class SiteStatistics {
                 .collect(Collectors.groupingBy(key -> key, TreeMap::new, Collectors.counting())),
             width == null ? Feature.MAX_VALUES : Statistics.MAX_BARS);
     // Of a score with few values, the sums less those of the bars would spell out the hidden ones.
-    double[] summed = width == null ? new double[0] : values;
-    if (tellsOfFew(summed, SCORE_VALUES)) {
-      summed =
-          DoubleStream.of(summed).filter(value -> cells.containsKey(cell.apply(value))).toArray();
-      summed = tellsOfFew(summed, SOLVABLE) ? new double[0] : summed;
-    }
+    double[] summed =
+        width == null || SmallCells.tellOfFew(values, SCORE_VALUES, least) ? new double[0] : values;
     BigDecimal sum = BigDecimal.ZERO;
     BigDecimal squares = BigDecimal.ZERO;
     for (double value : summed) {
@@ -310,18 +338,6 @@ public final class SiteStatistics {
         .asDoubleStream();
   }
 
-  /**
-   * Gaps are a cell too: too few are made up to the least cell, by values from all over the range.
-   * Too few values all become gaps.
-   */
-  private double[] thinned(DoubleStream given, int rows) {
-    double[] sorted = given.sorted().toArray();
-    int kept = sorted.length == rows ? rows : Math.min(sorted.length, rows - least);
-    return IntStream.range(0, kept < least ? 0 : kept)
-        .mapToDouble(i -> sorted[(int) ((2L * i + 1) * sorted.length / (2L * kept))])
-        .toArray();
-  }
-
   /** At most the distance of the quartiles, which no single record decides. */
   private static BigDecimal width(double[] sorted) {
     double spread =
@@ -331,39 +347,11 @@ public final class SiteStatistics {
     return 5 * power.doubleValue() <= wanted ? power.multiply(BigDecimal.valueOf(5)) : power;
   }
 
-  /**
-   * Hides small cells; and then the next, for the rest of the count would be a small cell again.
-   */
   private Map<String, Long> shown(Map<String, Long> cells, int most) {
-    long hidden = 0;
-    for (String cell : cells.keySet().stream().sorted(Comparator.comparing(cells::get)).toList()) {
-      if (cells.get(cell) < least || (hidden > 0 && hidden < least) || cells.size() > most) {
-        hidden += cells.remove(cell);
-      }
-    }
+    List<String> names = List.copyOf(cells.keySet());
+    SmallCells.withheld(names.stream().mapToLong(cells::get).toArray(), least, most).stream()
+        .mapToObj(names::get)
+        .forEach(cells::remove);
     return cells;
-  }
-
-  /**
-   * Whether the sums of some values would tell of few records: of a rare value among few, of the
-   * few that are not like all others, or of outliers.
-   */
-  private boolean tellsOfFew(double[] sorted, int few) {
-    LongSummaryStatistics runs = new LongSummaryStatistics();
-    for (int from = 0, to = 1; from < sorted.length; to++) {
-      if (to == sorted.length || sorted[to] != sorted[from]) {
-        runs.accept(to - from);
-        from = to;
-      }
-    }
-    double mean = DoubleStream.of(sorted).average().orElse(0);
-    double[] shares =
-        DoubleStream.of(sorted).map(value -> (value - mean) * (value - mean)).sorted().toArray();
-    return least > 1
-        && runs.getCount() > 1
-        && ((runs.getCount() <= few && runs.getAverage() >= 2 && runs.getMin() < least)
-            || sorted.length - runs.getMax() < least
-            || shares[shares.length - 1] + shares[shares.length - 2]
-                > DOMINANT * DoubleStream.of(shares).sum());
   }
 }

@@ -9,6 +9,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,9 +57,8 @@ class SiteStatisticsTest {
           List.of("x", "{name: x, values: [-2, -1, 0, 1, 2, 3]}", "{name: x, values: [0, 2]}")) {
         Statistics.Summary x = answer(text, column, null, false).columns().get(0);
         assertThat(x.count() + x.gaps()).isEqualTo(rows);
-        assertThat(
-                Stream.concat(
-                    x.cells().values().stream(), Stream.of(x.count(), x.gaps(), x.hidden())))
+        assertThat(x.gaps()).isEqualTo(text.lines().filter("p,"::equals).count());
+        assertThat(Stream.concat(x.cells().values().stream(), Stream.of(x.count(), x.hidden())))
             .allMatch(count -> count == 0 || count >= 10);
         shown += x.cells().size();
       }
@@ -108,7 +108,7 @@ class SiteStatisticsTest {
   }
 
   @Test
-  void theTailOfAScoreAndAnOutlierStayOutOfTheSums() throws IOException {
+  void theTailOfAScoreAndAnOutlierWithholdTheSums() throws IOException {
     assertThat(
             answer(
                     "p,0\n".repeat(100)
@@ -121,13 +121,13 @@ class SiteStatisticsTest {
                 .columns()
                 .get(0)
                 .squares())
-        .isEqualTo("88");
+        .isEqualTo("0");
     String ages =
         IntStream.range(0, 200)
             .mapToObj(i -> "p," + (30 + i % 50) + "\n")
             .collect(Collectors.joining());
     assertThat(answer(ages + "p,1234567\n", "x", null, false).columns().get(0).deviation())
-        .isBetween(10.0, 15.0);
+        .isNull();
   }
 
   @Test
@@ -137,5 +137,34 @@ class SiteStatisticsTest {
         .isEqualTo(Map.of("yes", 16L, "No", 20L));
     assertThatThrownBy(() -> answer(rows + "p,no\n", "{name: x, values: [yes, no]}", null, true))
         .hasMessageContaining("no second answer");
+  }
+
+  @Test
+  void aMeanIsOfAllValuesOfAllSitesOrWithheld() throws IOException {
+    Statistics whole = answer("p,0\n".repeat(10) + "p,1\n".repeat(70) + "p,\n", "x", null, false);
+    assertThat(whole.columns().get(0).mean()).isEqualTo(0.875);
+    Statistics both = whole.plus(answer("p,0\n".repeat(50) + "p,1\n", "x", null, false));
+    assertThat(both.columns().get(0).mean()).isNull();
+    assertThat(both.text()).contains("withheld");
+  }
+
+  @Test
+  void anOlderAnswerThatLeftValuesOutIsNeitherRepeatedNorGivenAway() throws IOException {
+    String old =
+        """
+   {"cells":{"1":21},"count":31,"date":"2026-01-01","deviation":0.0,"gaps":10,"mean":1.0,"name":"x","squares":"21","sum":"21","summed":21,"width":"1"}""";
+    Files.writeString(
+        Files.createDirectory(directory.resolve("statistics"))
+            .resolve(Sha256.hex("x".getBytes(UTF_8)) + ".json"),
+        "{\"answer\":%s,\"checksum\":\"%s\"}".formatted(old, Sha256.hex(old.getBytes(UTF_8))));
+    Statistics.Summary x = answer("p,1\n".repeat(40) + "p,\n", "x", null, true).columns().get(0);
+    assertThat(List.of(x.count(), x.gaps(), x.hidden(), x.summed()))
+        .containsExactly(40L, 1L, 40L, 0L);
+  }
+
+  @Test
+  void aKeptAnswerWithTinyOrHugeNumbersIsRepeated() throws IOException {
+    Statistics first = answer("p,-5e9\np,0.00001\np,9e9\np,10e9\n".repeat(20), "x", null, true);
+    assertThat(answer("p,1\n".repeat(40), "x", null, true)).isEqualTo(first);
   }
 }

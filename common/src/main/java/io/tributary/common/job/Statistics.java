@@ -86,7 +86,8 @@ public record Statistics(List<Summary> columns) {
    * @param width of a bar: 1 or 5 times a power of ten, so that narrow bars fit into wide ones;
    *     null for a category
    * @param summed records in sum and squares
-   * @param mean follows from the sums, as the deviation (of a sample); null without them
+   * @param mean follows from the sums, as the deviation (of a sample); null unless they are of all
+   *     records
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Summary(
@@ -121,9 +122,10 @@ public record Statistics(List<Summary> columns) {
               .multiply(BigDecimal.valueOf(summed))
               .subtract(decimal(sum).pow(2))
               .doubleValue();
-      mean = summed < 1 ? null : Double.valueOf(decimal(sum).doubleValue() / summed);
+      mean =
+          summed < 1 || summed < count ? null : Double.valueOf(decimal(sum).doubleValue() / summed);
       deviation =
-          summed < 2
+          summed < 2 || summed < count
               ? null
               : Double.valueOf(Math.sqrt(Math.max(0, spread) / summed / (summed - 1)));
     }
@@ -302,15 +304,13 @@ public record Statistics(List<Summary> columns) {
       }
       if (column.width() != null && column.summed() < column.count()) {
         text.append(
-            "  mean and deviation are of %s records only: the others' would tell of a few\n"
-                .formatted(column.summed()));
+            "  mean and deviation are withheld: at some site they would tell of a few records\n");
       }
     }
     return text
         +
 """
 hidden: in a small cell, in a larger one that covers it, or with a value that the job does not name.
-gaps: AT MOST so many. A site with very few leaves values out until they make a cell; its count and mean are of the rest.
 """;
   }
 }
