@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
@@ -52,6 +53,15 @@ class JobFieldsTest {
     collect("", JobSpec.class, fields);
     assertThat(fields).hasSizeGreaterThan(80).contains("model.position.max-distance", "seed");
     assertThat(rows().keySet()).containsExactlyInAnyOrderElementsOf(fields);
+  }
+
+  @Test
+  void everyKeyOfAnAnalysisHasARowOnItsPage() throws IOException {
+    assertThat(Files.readString(DOCUMENT.resolveSibling("analyses.md")))
+        .contains(
+            Kinds.components(AnalysisRules.class).keySet().stream()
+                .map(key -> "| `analysis." + key + "` |")
+                .toList());
   }
 
   @Test
@@ -115,7 +125,9 @@ class JobFieldsTest {
       if (key.equals("model.base") || key.matches("model.head.(pairs|mean|deviation)")) {
         continue; // nobody writes it: model.from becomes it
       }
-      boolean choice = component.getType().isRecord();
+      boolean choice =
+          component.getType().isRecord() && !key.equals("analysis"); // it has its own page
+
       if (choice) {
         collect(key + ".", component.getType(), fields);
       }
