@@ -48,7 +48,23 @@
     <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- Two thirds of the compiler's time. The launcher of a checkout leaves it out by another harmless option. -->
-    <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</javac.checks>
+    <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF ${nullaway}</javac.checks>
+    <!-- NullAway checks every package but these, which are older than the check. A new package below one
+         of them is checked too. Names may be taken out, but never added. -->
+    <before.nullaway.cli>cli(.(demo|generate|job|log|model|progress|simulate))?</before.nullaway.cli>
+    <before.nullaway.client>client(.(data|data.cells|data.formats|data.images|process|train))?</before.nullaway.client>
+    <before.nullaway.common>common(.(algorithm|audit|base|config|job|masks|model|page|privacy|random|receipts|runtime|store|system|tensor|time|tls|update|wire|wire.v1))?</before.nullaway.common>
+    <before.nullaway.coordinator>coordinator(.(job|ledger|round|store))?</before.nullaway.coordinator>
+    <before.nullaway.examples>examples(.(iris|library|shakespeare|spam))?</before.nullaway.examples>
+    <before.nullaway.lab>lab(.(bench|faults|faults.disk|faults.net|faults.process|kills|limits|link|releases|swarm|wire))?</before.nullaway.lab>
+    <before.nullaway.simulation>simulation(.(attack|virtual))?</before.nullaway.simulation>
+    <before.nullaway.training>training(.(decode|engine|examples|export|finetune|hub|jobs|mapping|natives|network|pretrained|recurrent|samediff|table|tokens))?</before.nullaway.training>
+    <before.nullaway.transformer>transformer(.(decode|export|network|pretrained|tokens))?</before.nullaway.transformer>
+    <before.nullaway>certs|spark|${before.nullaway.cli}|${before.nullaway.client}|${before.nullaway.common}|${before.nullaway.coordinator}|${before.nullaway.examples}|${before.nullaway.lab}|${before.nullaway.simulation}|${before.nullaway.training}|${before.nullaway.transformer}</before.nullaway>
+    <!-- Tests are left out, and picocli sets the fields that it knows. -->
+    <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway}).[A-Z]\w*,\S*(Test|IT) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
+    <nullaway.version>0.12.10</nullaway.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nd4j.version>1.0.0-M2.1</nd4j.version>
     <javacpp.version>1.5.7</javacpp.version>
@@ -206,6 +222,11 @@
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-lang3</artifactId>
         <version>3.22.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jspecify</groupId>
+        <artifactId>jspecify</artifactId>
+        <version>${jspecify.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jsoup</groupId>
@@ -409,8 +430,13 @@
     </dependencies>
   </dependencyManagement>
 
-  <!-- Every module tests with the same four parts. -->
+  <!-- Every module marks what may be null, and tests with the same parts. -->
   <dependencies>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
@@ -502,6 +528,11 @@
                 <artifactId>error_prone_core</artifactId>
                 <version>${errorprone.version}</version>
               </path>
+              <path>
+                <groupId>com.uber.nullaway</groupId>
+                <artifactId>nullaway</artifactId>
+                <version>${nullaway.version}</version>
+              </path>
             </annotationProcessorPaths>
           </configuration>
         </plugin>
@@ -555,6 +586,7 @@
               <!-- Declared once for all modules; a module that asserts with neither is a module without tests. -->
               <ignoredUnusedDeclaredDependency>org.junit.jupiter:junit-jupiter-api</ignoredUnusedDeclaredDependency>
               <ignoredUnusedDeclaredDependency>org.assertj:assertj-core</ignoredUnusedDeclaredDependency>
+              <ignoredUnusedDeclaredDependency>org.jspecify:jspecify</ignoredUnusedDeclaredDependency>
               <!-- SLF4J finds its binding by service loader. -->
               <ignoredUnusedDeclaredDependency>ch.qos.logback:logback-classic</ignoredUnusedDeclaredDependency>
               <!-- Natives that Netty loads by name; no class of ours refers to them. -->
