@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>io.tributary</groupId>
+      <artifactId>tributary-certs</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tributary</groupId>
       <artifactId>tributary-training</artifactId>
     </dependency>
     <dependency>

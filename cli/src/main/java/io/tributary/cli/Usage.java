@@ -1,34 +1,24 @@
 package io.tributary.cli;
 
-import io.tributary.common.config.UserErrorException;
+import io.tributary.common.usage.Require;
 import java.util.function.Supplier;
 
 /** The sentences in which commands refuse wrong usage. */
 public final class Usage {
   private Usage() {}
 
-  /** A value that a record refuses is wrong usage, in the record's own words. */
+  /** See {@link Require#checked}. */
   public static <T> T checked(Supplier<T> made) {
-    try {
-      return made.get();
-    } catch (IllegalArgumentException e) {
-      throw new UserErrorException(UserErrorException.Kind.USAGE, e.getMessage(), e);
-    }
+    return Require.checked(made);
   }
 
-  /** Checks a number that was given on the command line. */
+  /** See {@link Require#range}. */
   public static void requireRange(String option, long value, long least, long most) {
-    if (value < least || value > most) {
-      throw new UserErrorException(
-          UserErrorException.Kind.USAGE,
-          option + " is " + value + " but must be " + least + " to " + most);
-    }
+    Require.range(option, value, least, most);
   }
 
-  /** Refuses what does not hold, in these words. */
+  /** See {@link Require#that}. */
   public static void require(boolean holds, String otherwise) {
-    if (!holds) {
-      throw new UserErrorException(UserErrorException.Kind.USAGE, otherwise);
-    }
+    Require.that(holds, otherwise);
   }
 }

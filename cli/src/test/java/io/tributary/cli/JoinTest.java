@@ -9,6 +9,10 @@ import io.tributary.certs.SiteRegister;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.join.JoinListener;
+import io.tributary.client.join.JoinRequest;
+import io.tributary.client.join.Link;
+import io.tributary.client.join.SiteJoin;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PemFiles;
@@ -302,5 +306,20 @@ class JoinTest {
     serve(true);
     assertThat(openssl(site)).contains("handshake failure");
     run(0, invite("south") + DATA + " --dir ~south --require-post-quantum");
+  }
+
+  @Test
+  void aJavaProgramJoinsWithoutTheCommand() {
+    String invitation =
+        run(0, "certs invite --dir ~pki --address THERE --site north")
+            .lines()
+            .filter(line -> line.startsWith("tributary:"))
+            .findFirst()
+            .orElseThrow();
+    JoinRequest request =
+        JoinRequest.of(directory.resolve("north"), Path.of("../examples/patients/north.csv"));
+    SiteConfig site =
+        SiteConfig.read(new SiteJoin(request, JoinListener.SILENT).join(invitation).file());
+    assertThat(Link.of(site.coordinator().route(), site.tls()).failure()).isNull();
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tributary.cli.simulate.Study;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.examples.shakespeare.RoleSites;
@@ -14,6 +13,7 @@ import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
+import io.tributary.simulation.study.StudyFolder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -182,7 +182,7 @@ class SimulateIT {
               .orElseThrow();
     }
     Process killed = sweep.apply("2 --out " + cut).start();
-    awaitRows(Study.out(first).resolve("rounds.csv"), 2, killed);
+    awaitRows(StudyFolder.out(first).resolve("rounds.csv"), 2, killed);
     killed.destroyForcibly().waitFor();
     List<String> digests = new ArrayList<>();
     for (Process each :

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tributary.cli.job.JobChanges;
 import io.tributary.cli.simulate.Recipe;
-import io.tributary.cli.simulate.Score;
 import io.tributary.cli.simulate.SimulateCommand;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Sha256;
+import io.tributary.simulation.study.Score;
+import io.tributary.training.jobs.JobChanges;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;

@@ -39,7 +39,7 @@ class ModuleRulesTest {
               "transformer",
               List.of("common", "training"), // the names of release b11c14c
               "client",
-              List.of("common", "training", "transformer"),
+              List.of("common", "certs", "training", "transformer"),
               "coordinator",
               List.of("common", "certs"),
               "simulation",

@@ -13,7 +13,7 @@ import io.tributary.cli.Noun;
 import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
-import io.tributary.cli.client.JoinCommand;
+import io.tributary.client.join.SiteJoin;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.OneLine;
@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -75,7 +76,7 @@ public final class CertsCommand extends Noun {
     Path directory;
 
     /** With the usual lives, and the root's key in the directory, where these are null. */
-    final CertificateAuthority authority(Integer days, Path rootKey) {
+    final CertificateAuthority authority(@Nullable Integer days, @Nullable Path rootKey) {
       HomeLock.requireOwner(directory);
       return new CertificateAuthority(
           directory,
@@ -84,7 +85,7 @@ public final class CertsCommand extends Noun {
           validity(days));
     }
 
-    static Validity validity(Integer days) {
+    static Validity validity(@Nullable Integer days) {
       return days == null
           ? Validity.DEFAULT
           : Usage.checked(
@@ -103,7 +104,7 @@ public final class CertsCommand extends Noun {
       return new SiteRegister(directory, Clock.systemUTC());
     }
 
-    final void warnOfSecondKey(SiteName site, PublicKey next) {
+    final void warnOfSecondKey(SiteName site, @Nullable PublicKey next) {
       if (register().keyOf(site).filter(key -> !key.equals(next)).isPresent()) {
         err()
             .printf(
@@ -463,7 +464,7 @@ public final class CertsCommand extends Noun {
 
     @Override
     public Integer call() {
-      Path own = directory == null ? JoinCommand.directoryOf(new SiteName(site)) : directory;
+      Path own = directory == null ? SiteJoin.directoryOf(new SiteName(site)) : directory;
       SigningRequest request = SigningRequest.in(own, new SiteName(site));
       out().println(own.resolve(SigningRequest.FILE));
       err()
@@ -503,7 +504,7 @@ public final class CertsCommand extends Noun {
       if (Files.exists(target)) {
         throw refused("would overwrite " + target + ": choose another --out");
       }
-      String first = JoinCommand.COORDINATOR + address() + "\n";
+      String first = SiteJoin.COORDINATOR + address() + "\n";
       X509Certificate root = TlsMaterial.loadRoot(directory.resolve(CertificateFiles.ROOT));
       warnOfSecondKey(request.site(), request.key());
       try {
@@ -590,7 +591,7 @@ public final class CertsCommand extends Noun {
 
     /** The fingerprint is that of a site's key, and else that of the certificate. */
     public record Row(
-        String name, String state, String until, String fingerprint, String warning) {}
+        String name, String state, String until, String fingerprint, @Nullable String warning) {}
 
     public static List<Row> rows(Path directory) {
       Instant now = Instant.now();

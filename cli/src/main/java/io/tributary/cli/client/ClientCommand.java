@@ -1,5 +1,7 @@
 package io.tributary.cli.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.tributary.cli.Noun;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
@@ -172,8 +174,9 @@ final class ClientCommand extends Noun {
           offered != null || site.policy().approval() == SitePolicy.Approval.STEWARD
               ? Approvals.of(site)
               : null;
-      String known = offered == null ? null : approvals.find(offered).digest();
-      JobSpec spec = offered == null ? JobFiles.read(job) : approvals.job(known).orElseThrow();
+      String known = offered == null ? null : requireNonNull(approvals).find(offered).digest();
+      JobSpec spec =
+          offered == null ? JobFiles.read(job) : requireNonNull(approvals).job(known).orElseThrow();
       UpdateExplanation explanation = UpdateExplanation.of(site, spec);
       String digest = offered == null ? explanation.jobDigest() : known;
       if (approvals != null) {

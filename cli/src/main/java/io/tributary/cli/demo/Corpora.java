@@ -5,13 +5,9 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
-import io.tributary.client.data.TableExamples;
-import io.tributary.client.data.TableReading;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.TableConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.Json;
 import io.tributary.examples.shakespeare.SpeakingRole;
@@ -19,11 +15,11 @@ import io.tributary.examples.shakespeare.SpokenPlays;
 import io.tributary.examples.spam.Mail;
 import io.tributary.examples.spam.SpamCorpus;
 import io.tributary.simulation.attack.Corpus;
+import io.tributary.simulation.experiment.OwnJobs;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
 import io.tributary.training.pretrained.PretrainedModel;
-import io.tributary.training.table.ScaledRows;
 import java.awt.geom.Line2D;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,8 +34,6 @@ import java.util.stream.Stream;
 
 /** The data of the demos as records to attack. */
 public final class Corpora {
-  /** Most records of a table that are held. */
-  private static final int MOST_ROWS = 5_000;
 
   /** Mails that are encoded; each takes some hundredths of a second. */
   private static final int ENCODED_MAILS = 740;
@@ -47,32 +41,6 @@ public final class Corpora {
   private static final int MAILS_WITH_WORDS = 2_000;
 
   private Corpora() {}
-
-  /** The usable rows of a table, as a job reads them; of a large one a sample. */
-  public static Corpus.Rows rows(String name, JobSpec job, Table table) {
-    TableConfig model = (TableConfig) job.modelConfig();
-    TableReading reading =
-        new TableReading(table, IntStream.range(0, table.rows()), model).understood();
-    int[] usable = reading.usable();
-    int[] sample =
-        IntStream.of(new CounterRandom(0, "sample").permutation(usable.length))
-            .limit(MOST_ROWS)
-            .map(i -> usable[i])
-            .toArray();
-    TableConfig scaled = TableExamples.scaledHere(model, reading, sample);
-    ScaledRows read = reading.scaled(sample, scaled.features());
-    List<float[]> rows = new ArrayList<>();
-    for (int row = 0; row < sample.length; row++) {
-      rows.add(new float[model.inputs() + 1]);
-      read.source().read(row, rows.get(row));
-    }
-    return new Corpus.Rows(
-        name,
-        model.image() != null
-            ? job
-            : Kinds.with(job, "data", Kinds.with(job.data(), "features", scaled.features())),
-        rows);
-  }
 
   /** MNIST's digits behind one that is drawn here, so that a document may show it. */
   public static Corpus digits(JobSpec job, Table table) {
@@ -97,7 +65,7 @@ public final class Corpora {
     return new Corpus.Rows(
         "digits",
         job,
-        Stream.concat(Stream.of(three), rows("digits", job, table).rows().stream().skip(1))
+        Stream.concat(Stream.of(three), OwnJobs.rows("digits", job, table).rows().stream().skip(1))
             .toList());
   }
 

@@ -3,7 +3,6 @@ package io.tributary.cli.demo;
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
-import io.tributary.cli.job.JobChanges;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
@@ -30,6 +29,7 @@ import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
 import io.tributary.training.pretrained.PretrainedModel;

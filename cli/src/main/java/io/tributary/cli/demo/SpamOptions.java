@@ -1,8 +1,8 @@
 package io.tributary.cli.demo;
 
-import io.tributary.cli.job.JobChanges;
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
+import io.tributary.training.jobs.JobChanges;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

@@ -2,16 +2,17 @@ package io.tributary.cli.doctor;
 
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
+import static java.util.Objects.requireNonNull;
 
 import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.Version;
 import io.tributary.cli.certs.CertsCommand;
-import io.tributary.cli.client.Link;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.join.Link;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.EngineTrials;
 import io.tributary.client.process.TorchTrainer;
@@ -218,11 +219,12 @@ final class DoctorCommand extends Verb {
   private boolean examineLink(Map<String, Object> facts, List<String> warnings) {
     SiteConfig site = config == null ? null : SiteConfig.read(config);
     Route route =
-        (connect == null ? site.coordinator().route() : Route.to(connect))
+        (connect == null ? requireNonNull(site).coordinator().route() : Route.to(connect))
             .through(
                 proxy == null && site != null ? site.coordinator().proxy() : proxy,
                 System.getenv());
     facts.put("coordinator", route.toString());
+    LiveLine.show(() -> Activity.asking(route));
     Link link;
     if (site == null) {
       link =
@@ -254,7 +256,7 @@ final class DoctorCommand extends Verb {
       link = Link.of(route, site.tls());
     }
     if (link.tls() == null) {
-      facts.put("verified", "no: " + link.failure().getMessage());
+      facts.put("verified", "no: " + link.problem());
       return false;
     }
     facts.put("protocol", link.tls().protocol());
@@ -273,8 +275,7 @@ final class DoctorCommand extends Verb {
         .chain()
         .forEach(each -> Certificates.warning(each, Instant.now()).ifPresent(warnings::add));
     if (site != null) {
-      facts.put(
-          "site accepted", link.failure() == null ? "yes" : "no: " + link.failure().getMessage());
+      facts.put("site accepted", link.failure() == null ? "yes" : "no: " + link.problem());
       if (link.failure() == null) {
         facts.put("clock", link.clock());
       }

@@ -2,20 +2,20 @@ package io.tributary.cli.job;
 
 import io.tributary.cli.Noun;
 import io.tributary.cli.Verb;
-import io.tributary.cli.Version;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.page.Sheet;
+import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.training.jobs.JobChanges;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code tributary job}: asks a coordinator about its jobs. */
 @Command(name = "job", description = "Submit jobs to a coordinator, and see and steer them.")
-public final class JobCommand extends Noun {
+final class JobCommand extends Noun {
   JobCommand() {
     super(
         JobNewCommand.class,
@@ -305,7 +305,7 @@ public final class JobCommand extends Noun {
         "Example:",
         "  tributary job report first-job --config coordinator.yaml --out report.html"
       })
-  public static final class Report extends Verb {
+  static final class Report extends Verb {
     @Parameters(paramLabel = "NAME", description = "The job's name.")
     private String name;
 
@@ -331,25 +331,11 @@ public final class JobCommand extends Noun {
               Path.of(coordinator.home()),
               coordinator.tls().rootFile(),
               name,
-              about(null),
+              ReportOrigin.facts(null),
               out,
               force)
           .forEach(out()::println);
       return 0;
-    }
-
-    public static Map<String, Sheet.Cell> about(String simulated) {
-      return Sheet.facts(
-          "simulated",
-          simulated,
-          "report written by",
-          Version.SOFTWARE
-              + ", Java "
-              + Runtime.version()
-              + ", "
-              + System.getProperty("os.name")
-              + " "
-              + System.getProperty("os.arch"));
     }
   }
 }

@@ -113,7 +113,7 @@ final class JobNewCommand extends Verb {
         from
             + " holds images, for which no job is drafted: start from examples/jobs/digits.yaml, see docs/reference/images.md");
     boolean asksForTexts = textColumns != null || model != null || objective != null || pairs;
-    if (from != null && !tables.excludesTexts()) {
+    if (from != null && !tables.stated().excludesTexts()) {
       DataSource source = tables.texts(from, textColumns, label);
       TextCorpus corpus = new TextCorpus(source);
       if (corpus.holdsConversations()) {

@@ -1,24 +1,17 @@
 package io.tributary.cli.privacy;
 
-import io.tributary.cli.Distribution;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
-import io.tributary.cli.demo.Corpora;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.cli.simulate.Recipe;
 import io.tributary.cli.simulate.SimulationRequest;
 import io.tributary.client.data.Table;
 import io.tributary.common.algorithm.AggregationRules;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.ModelSpec;
-import io.tributary.common.model.ExternalConfig;
-import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.ScratchDirectory;
@@ -32,36 +25,22 @@ import io.tributary.simulation.attack.Poisoning;
 import io.tributary.simulation.attack.RecordAttack;
 import io.tributary.simulation.attack.Trial;
 import io.tributary.simulation.attack.WordAttack;
+import io.tributary.simulation.experiment.LeakExperiment;
+import io.tributary.simulation.experiment.OwnJobs;
+import io.tributary.simulation.experiment.PoisoningExperiment;
+import io.tributary.simulation.experiment.Progress;
 import io.tributary.simulation.virtual.SimulatedData;
-import io.tributary.simulation.virtual.SimulationOptions;
-import java.awt.image.BufferedImage;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
-import java.util.stream.DoubleStream;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import javax.imageio.ImageIO;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -84,10 +63,7 @@ import picocli.CommandLine.Option;
 final class AttackCommand extends Verb {
   private static final String POISONING = "poisoning";
   private static final List<String> DATA = List.of("hearts", "digits", "spam", "plays");
-  private static final Map<String, String> FOLDERS = Map.of("hearts", "heart", "digits", "mnist");
   private static final int SHADOWS = 64;
-  private static final int SHOWN_PICTURES = 6;
-  private static final int PICTURE_PIXELS = 84; // of a side, at least
 
   @Option(
       names = "--on",
@@ -213,7 +189,7 @@ final class AttackCommand extends Verb {
   private final List<Defence> defences = new ArrayList<>(Defence.Privacy.USUAL);
   private final List<Sheet.Section> report = new ArrayList<>();
   private final Map<Path, byte[]> beside = new LinkedHashMap<>();
-  private JobSpec ownJob; // null without --job
+  private @Nullable JobSpec ownJob; // of --job
   private String dataDigest = ""; // of a user's own
 
   @Override
@@ -251,6 +227,7 @@ final class AttackCommand extends Verb {
       }
       if (keep != null
           && e instanceof UserErrorException other
+          && other.getMessage() != null
           && other.getMessage().contains("holds another simulation")) {
         throw new UserErrorException(
             other.kind(), other.getMessage().replace("--out", "--keep"), e);
@@ -319,13 +296,7 @@ final class AttackCommand extends Verb {
       }
     }
     if (wanted(POISONING)) {
-      rules.forEach(
-          rule ->
-              Usage.checked(
-                  () -> {
-                    aggregation(rule).rule().requireEnough("--sites", sites);
-                    return rule;
-                  }));
+      poisoningExperiment().requireEnoughSites();
     }
   }
 
@@ -337,48 +308,36 @@ final class AttackCommand extends Verb {
     return only == null || only.contains(part);
   }
 
-  private AggregationRules aggregation(String rule) {
-    AggregationRules usual =
-        new Poisoning(attackers, factor, weight).rule(rule, sites, clippingNorm);
-    return ownJob == null ? usual : Poisoning.asStated(usual, ownJob);
+  private void show(Sheet.Table table, String legend) {
+    report.add(table);
+    out().printf("%n%s%n%s", legend, table.markdown());
+    out().flush();
   }
-
-  // ---- the records ----
 
   private List<Corpus> corpora(Path scratch) throws IOException, InterruptedException {
     List<Corpus> corpora = new ArrayList<>();
     if (job != null) {
-      JobSpec own = JobSpec.read(job);
+      JobSpec own = OwnJobs.read(job);
       ownJob = own;
-      Usage.require(
-          !own.asksStatistics(), job + " asks for statistics: name a job that trains a model");
-      Usage.require(
-          !(own.modelConfig() instanceof ExternalConfig),
-          "the attacks compute with the model, so it must be one of Tributary's: leave model.external out");
-      Usage.require(
-          own.model().initialWeights() == null,
-          "the attacked jobs start from new weights: leave model.initial-weights out");
       if (own.modelConfig() instanceof TableConfig) {
         Usage.require(data != null, "the job reads a table: name it by --data FILE");
-        Usage.require(
-            own.model().personal() == null,
-            "the attacks need the whole model, also with noise: leave model.personal out");
         Table table = tables.read(data);
         dataDigest =
             "-" + new SimulatedData.TableRows(table, null, null, null).digest().substring(0, 8);
-        corpora.add(Corpora.rows(own.name(), own, table));
+        corpora.add(OwnJobs.rows(own.name(), own, table));
       }
     }
 
+    AttackData sets = new AttackData(data, tables, scratch);
     for (String name :
         job != null
             ? List.<String>of()
             : on != null ? on : attacks.isEmpty() ? List.of("digits") : DATA) {
       try {
-        addCorpus(name, scratch, corpora);
+        corpora.addAll(sets.read(name));
       } catch (UserErrorException e) {
         // What the user has named or supplied is never dropped, nor the only data set.
-        if (on != null || attacks.isEmpty() || given(FOLDERS.getOrDefault(name, name)) != null) {
+        if (on != null || attacks.isEmpty() || sets.isGiven(name)) {
           throw e;
         }
         out().printf("Going on without %s: %s%n%n", name, OneLine.ofEach(e.getMessage()));
@@ -398,152 +357,16 @@ final class AttackCommand extends Verb {
     return corpora;
   }
 
-  private void addCorpus(String name, Path scratch, List<Corpus> corpora)
-      throws IOException, InterruptedException {
-    switch (name) {
-      case "hearts" -> {
-        Path files = provided("heart", FOLDERS.get(name), scratch);
-        tables.config = Distribution.path().resolve("examples/hearts/site.yaml");
-        corpora.add(
-            Corpora.rows(
-                name, JobSpec.read(tables.config.resolveSibling("job.yaml")), tables.read(files)));
-        tables.config = null;
-      }
-      case "digits" ->
-          corpora.add(
-              Corpora.digits(
-                  Kinds.with(
-                      JobSpec.read(Distribution.path().resolve("examples/jobs/digits.yaml")),
-                      "model",
-                      new ModelSpec("logistic-regression", null, null, null, null, null, null)),
-                  tables.read(
-                      provided("mcmahan-2nn", FOLDERS.get(name), scratch)
-                          .resolve("t10k-images-idx3-ubyte.gz"))));
-      case "spam" -> corpora.addAll(Corpora.spam(given("spam"), Distribution.path(), scratch));
-      default -> corpora.add(Corpora.plays());
-    }
+  private static Progress shown(String what) {
+    Counted counted = new Counted();
+    LiveLine.show(counted);
+    return (done, total) -> counted.at(what, done, total);
   }
-
-  private Path given(String folder) {
-    return data != null && Files.isDirectory(data.resolve(folder)) ? data.resolve(folder) : null;
-  }
-
-  /** The files of a recipe of {@code reproduce}. */
-  private Path provided(String recipe, String folder, Path scratch)
-      throws IOException, InterruptedException {
-    try {
-      ConfigReader.readYaml(
-              Distribution.path()
-                  .resolve("examples/reproduce")
-                  .resolve(recipe)
-                  .resolve("table.yaml"),
-              Recipe.class)
-          .provide(given(folder), scratch.resolve(folder));
-    } catch (UserErrorException e) {
-      throw new UserErrorException(
-          e.kind(),
-          e.getMessage()
-              + "\nFor this command, put them into DIR/"
-              + folder
-              + ". `--on plays` needs no download.",
-          e);
-    }
-    return scratch.resolve(folder);
-  }
-
-  /** Does all work on all cores, and gives the results in order. */
-  private static <T> List<T> all(String what, List<Callable<T>> work)
-      throws IOException, InterruptedException {
-    Counted shown = new Counted();
-    LiveLine.show(shown);
-    shown.at(what, 0, work.size());
-    ExecutorService pool = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
-    try {
-      List<T> results = new ArrayList<>();
-      for (Future<T> each : work.stream().map(pool::submit).toList()) {
-        results.add(each.get());
-        shown.at(what, results.size(), work.size());
-      }
-      return results;
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof IOException disk) {
-        throw disk;
-      }
-      throw e.getCause() instanceof RuntimeException failure
-          ? failure
-          : new IllegalStateException(e.getCause());
-    } finally {
-      pool.shutdownNow();
-      boolean unusedEnded = pool.awaitTermination(30, TimeUnit.SECONDS);
-    }
-  }
-
-  private void show(Sheet.Table table, String legend) {
-    report.add(table);
-    out().printf("%n%s%n%s", legend, table.markdown());
-    out().flush();
-  }
-
-  private static String fileName(String text) {
-    return text.replaceAll("\\W+", "-");
-  }
-
-  // ---- what leaks ----
 
   private void leaks(List<Corpus> corpora, Path directory)
       throws IOException, InterruptedException {
-    record Asked(Corpus corpus, Attack.Question question, List<Attack> attacks) {}
-    List<Asked> asked = new ArrayList<>();
-    List<Callable<List<List<Trial.Finding>>>> work = new ArrayList<>();
-    for (Corpus corpus : corpora) {
-      for (Attack.Question question : Attack.Question.values()) {
-        List<Attack> suiting =
-            attacks.stream()
-                .filter(
-                    attack ->
-                        attack.question() == question
-                            && Trial.suits(corpus, question)
-                            && attack.suits(corpus.job().modelConfig()))
-                .toList();
-        if (suiting.isEmpty()) {
-          continue;
-        }
-        asked.add(new Asked(corpus, question, suiting));
-        for (int i = 0; i < defences.size() * trials; i++) {
-          Defence defence = defences.get(i / trials);
-          long ofTrial = seed * trials + i % trials;
-          Path own =
-              directory.resolve(
-                  fileName(
-                      corpus.name()
-                          + " "
-                          + question
-                          + " "
-                          + (i / trials + 1)
-                          + " "
-                          + defence.name()
-                          + " "
-                          + ofTrial));
-          work.add(
-              () -> {
-                if (Files.exists(own.resolve("simulation.json"))) {
-                  ScratchDirectory.deleteTree(own);
-                } // a defence may have been edited since
-                List<List<Trial.Finding>> found =
-                    new Trial(corpus, question, ofTrial).play(defence, suiting, own);
-                if (keep == null) {
-                  ScratchDirectory.deleteTree(own);
-                }
-                return found;
-              });
-        }
-      }
-    }
-    List<String> unsuited =
-        attacks.stream()
-            .filter(attack -> asked.stream().noneMatch(each -> each.attacks().contains(attack)))
-            .map(Attack::name)
-            .toList();
+    LeakExperiment experiment = new LeakExperiment(corpora, attacks, defences, trials, seed);
+    List<String> unsuited = experiment.unsuited();
     if (!unsuited.isEmpty()) {
       out()
           .println(
@@ -551,282 +374,56 @@ final class AttackCommand extends Verb {
                   + String.join(", ", unsuited)
                   + ".");
     }
-    if (work.isEmpty()) {
+    if (unsuited.size() == attacks.size()) {
       return;
     }
-    Iterator<List<List<Trial.Finding>>> played = all("attacks job", work).iterator();
-    List<List<Object>> rows = new ArrayList<>();
-    List<Sheet.Section> shown = new ArrayList<>();
-    for (Asked each : asked) {
-      List<List<List<Trial.Finding>>> results =
-          Stream.generate(played::next).limit((long) defences.size() * trials).toList();
-      for (int a = 0; a < each.attacks().size(); a++) {
-        int attack = a;
-        List<List<Trial.Finding>> byDefence =
-            IntStream.range(0, defences.size())
-                .mapToObj(
-                    d ->
-                        results.subList(d * trials, (d + 1) * trials).stream()
-                            .flatMap(result -> result.get(attack).stream())
-                            .toList())
-                .toList();
-        String name = each.attacks().get(a).name();
-        rows.add(
-            row(
-                each.corpus(),
-                name,
-                Trial.score(each.question()),
-                byDefence,
-                Trial.Finding::score,
-                Trial.Finding::chance));
-        if (each.question() == Attack.Question.RECORD
-            && each.corpus().job().data().image() != null) {
-          Corpus.Rows pictures = (Corpus.Rows) each.corpus();
-          double[] mean = new double[pictures.model().inputs()];
-          pictures
-              .rows()
-              .forEach(
-                  picture ->
-                      Arrays.setAll(mean, i -> mean[i] + picture[i] / (double) pictures.count()));
-          rows.add(
-              row(
-                  pictures,
-                  name,
-                  "mean squared error",
-                  byDefence,
-                  found -> Trial.meanSquaredError(original(found), recovered(found)),
-                  found -> Trial.meanSquaredError(original(found), mean)));
-          shown.add(picture(pictures, name, byDefence));
-        } else if (each.question() == Attack.Question.WORDS) {
-          shown.add(words((Corpus.Passages) each.corpus(), name, byDefence));
-        }
-      }
-    }
+    LeakExperiment.Result result = experiment.run(directory, keep != null, shown("attacks job"));
     show(
-        new Sheet.Table(
-            "Leaks",
-            Stream.of(
-                    Stream.of("data", "attack", "score"),
-                    defences.stream().map(Defence::name),
-                    Stream.of("chance"))
-                .flatMap(heads -> heads)
-                .toList(),
-            rows),
+        result.scores(),
         "What the coordinator learns; each number is the mean of %d sites. A higher score, or a lower error, is a worse leak."
             .formatted(trials * Trial.SITES));
-    report.addAll(shown);
-  }
-
-  private static List<Object> row(
-      Corpus corpus,
-      String attack,
-      String score,
-      List<List<Trial.Finding>> byDefence,
-      ToDoubleFunction<Trial.Finding> of,
-      ToDoubleFunction<Trial.Finding> chance) {
-    List<Object> row = new ArrayList<>(List.of(corpus.name(), attack, score));
-    byDefence.forEach(
-        findings -> row.add(rounded(findings.stream().mapToDouble(of).average().orElseThrow())));
-    row.add(rounded(byDefence.get(0).stream().mapToDouble(chance).average().orElseThrow()));
-    return row;
-  }
-
-  private static BigDecimal rounded(Double value) {
-    return value == null ? null : BigDecimal.valueOf(value).setScale(3, RoundingMode.HALF_EVEN);
-  }
-
-  private static double[] original(Trial.Finding found) {
-    return ((Corpus.Rows) found.truth()).input(0);
-  }
-
-  /** An attacker knows that pixels are 0 to 1. */
-  private static double[] recovered(Trial.Finding found) {
-    return DoubleStream.of(found.answer()).map(pixel -> Math.max(0, Math.min(1, pixel))).toArray();
-  }
-
-  /**
-   * A line for each of the first sites: its picture, and then what was recovered under each
-   * defence.
-   */
-  private Sheet.Picture picture(
-      Corpus.Rows corpus, String attack, List<List<Trial.Finding>> byDefence) throws IOException {
-    ImageSize size = corpus.job().data().image();
-    int zoom = Math.max(1, PICTURE_PIXELS / Math.max(size.width(), size.height()));
-    int width = (size.width() + 1) * zoom;
-    int height = (size.height() + 1) * zoom;
-    BufferedImage image =
-        new BufferedImage(
-            (byDefence.size() + 1) * width, SHOWN_PICTURES * height, BufferedImage.TYPE_INT_ARGB);
-    for (int site = 0; site < SHOWN_PICTURES; site++) {
-      for (int column = 0; column <= byDefence.size(); column++) {
-        Trial.Finding found = byDefence.get(Math.max(0, column - 1)).get(site);
-        double[] pixels = column == 0 ? original(found) : recovered(found);
-        for (int at = 0; at < size.width() * size.height() * zoom * zoom; at++) {
-          int x = at % (size.width() * zoom);
-          int y = at / (size.width() * zoom);
-          int colour = 0xff;
-          for (int channel = 0; channel < 3; channel++) {
-            colour =
-                colour << 8
-                    | (int)
-                        Math.round(
-                            255
-                                * pixels[
-                                    (y / zoom * size.width() + x / zoom) * size.channels()
-                                        + channel % size.channels()]);
-          }
-          image.setRGB(column * width + x, site * height + y, colour);
-        }
-      }
+    for (Sheet.Section section : result.recovered()) {
+      report.add(
+          out != null && section instanceof Sheet.Picture image ? besideReport(image) : section);
     }
-    ByteArrayOutputStream png = new ByteArrayOutputStream();
-    ImageIO.write(image, "png", png);
-    String file = "";
-    if (out != null) {
-      Path path = named("-" + fileName(corpus.name() + " " + attack) + ".png");
-      beside.put(path, png.toByteArray());
-      file = String.valueOf(path.getFileName());
-    }
+  }
+
+  private Sheet.Picture besideReport(Sheet.Picture image) {
+    Path file = named("-" + image.file());
+    beside.put(file, image.png());
     return new Sheet.Picture(
-        corpus.name() + ": " + attack,
-        "From the left: the original, "
-            + defences.stream().map(Defence::name).collect(Collectors.joining(", "))
-            + ".",
-        file,
-        png.toByteArray());
+        image.title(), image.caption(), String.valueOf(file.getFileName()), image.png());
   }
 
-  private Sheet.Text words(
-      Corpus.Passages corpus, String attack, List<List<Trial.Finding>> byDefence) {
-    Corpus.Passages truth = (Corpus.Passages) byDefence.get(0).get(0).truth();
-    Function<IntStream, String> text =
-        tokens ->
-            tokens
-                .filter(token -> token < corpus.words().size())
-                .mapToObj(corpus.words()::get)
-                .sorted()
-                .collect(Collectors.joining(" "));
-    StringBuilder lines =
-        new StringBuilder("read: " + text.apply(truth.read().stream().mapToInt(token -> token)));
-    for (int d = 0; d < defences.size(); d++) {
-      lines
-          .append("\n\n")
-          .append(defences.get(d).name())
-          .append(": ")
-          .append(text.apply(Trial.highest(byDefence.get(d).get(0).answer(), truth.read().size())));
-    }
-    return new Sheet.Text(corpus.name() + ": " + attack + " of one site", lines.toString());
+  private PoisoningExperiment poisoningExperiment() {
+    return new PoisoningExperiment(
+        new Poisoning(attackers, factor, weight), sites, rules, clippingNorm, ownJob);
   }
-
-  // ---- what poisoning does ----
 
   private void poisoning(Optional<Corpus> corpus, Path directory)
       throws IOException, InterruptedException {
-    Poisoning poisoning = new Poisoning(attackers, factor, weight);
-    SimulationOptions texts =
+    PoisoningExperiment experiment = poisoningExperiment();
+    Progress progress = shown("poisons job");
+    PoisoningExperiment.Result result =
         corpus.isPresent()
-            ? null
-            : new SimulationRequest(job, data, sites, "iid", 0, seed, rounds, sites, sites, 1, 1)
-                .resolve(directory);
-    JobSpec plain =
-        texts != null
-            ? texts.job()
-            : Usage.checked(
-                () -> {
-                  JobSpec usual =
-                      Poisoning.job(corpus.get(), seed, rounds == null ? 6 : rounds, sites);
-                  return ownJob == null ? usual : Poisoning.asStated(usual, ownJob);
-                });
-    Usage.require(
-        !plain.protectsRecords(), "attackers add no noise: leave privacy.protect out of the job");
-    Usage.requireRange("--weight", weight, 0, plain.update().maxWeight());
-    String name = corpus.map(Corpus::name).orElse(plain.name());
-    String digest = texts == null ? dataDigest : "-" + texts.data().digest().substring(0, 8);
-    boolean classes = texts == null && plain.data().classNames() != null;
-    List<Poisoning.Kind> kinds =
-        Stream.of(Poisoning.Kind.values()).filter(kind -> classes || !kind.changesRows()).toList();
-    Map<String, AggregationRules> byName = new LinkedHashMap<>();
-    for (String rule : rules) {
-      if (aggregation(rule).equals(AggregationRules.DEFAULT)) {
-        byName.put(rule + ", no bounds", AggregationRules.UNBOUNDED);
-      }
-      byName.put(rule, aggregation(rule));
-    }
-    List<Callable<Poisoning.Outcome>> work = new ArrayList<>();
-    byName.forEach(
-        (rule, stated) -> {
-          JobSpec under = Usage.checked(() -> plain.withAggregation(stated));
-          for (Poisoning.Kind kind : kinds) {
-            Path own =
-                directory.resolve(
-                    fileName(name + " " + rule + " " + kind + " " + attackers) + digest);
-            work.add(
-                () ->
-                    texts == null
-                        ? poisoning.play(kind, under, corpus.get(), own)
-                        : poisoning.play(
-                            kind,
-                            under,
-                            texts.data().deal(under, texts.partition(), sites, 1),
-                            name,
-                            own));
-          }
-        });
-    Iterator<Poisoning.Outcome> played = all("poisons job", work).iterator();
-    List<List<Object>> brief = new ArrayList<>();
-    List<List<Object>> whole = new ArrayList<>();
-    byName.forEach(
-        (rule, stated) -> {
-          List<Poisoning.Outcome> outcomes =
-              Stream.generate(played::next).limit(kinds.size()).toList();
-          Double clean = outcomes.get(0).loss();
-          List<Object> row = new ArrayList<>(List.of(rule));
-          for (Poisoning.Kind kind : kinds) {
-            Poisoning.Outcome outcome = outcomes.get(kinds.indexOf(kind));
-            row.add(
-                outcome.loss() == null
-                    ? "job failed"
-                    : rounded(classes ? outcome.accuracy() : outcome.loss()));
-            if (kind == Poisoning.Kind.BACKDOOR) {
-              row.add(rounded(outcome.backdoor()));
-            }
-            whole.add(
-                Sheet.row(
-                    stated.name(),
-                    Kinds.parameters(stated.rule()).entrySet().stream()
-                        .map(each -> each.getKey() + " " + each.getValue())
-                        .collect(Collectors.joining(", "))
-                        .replace("Infinity", "none"),
-                    outcome.initialLoss(),
-                    clean,
-                    outcome.loss(),
-                    clean == null || outcome.loss() == null ? null : outcome.loss() / clean - 1,
-                    kind,
-                    outcome.accuracy(),
-                    outcome.backdoor()));
-          }
-          brief.add(row);
-        });
+            ? experiment.run(
+                corpus.get(), seed, rounds == null ? 6 : rounds, directory, dataDigest, progress)
+            : experiment.run(
+                new SimulationRequest(job, data, sites, "iid", 0, seed, rounds, sites, sites, 1, 1)
+                    .resolve(directory),
+                progress);
+    JobSpec plain = result.job();
     show(
-        new Sheet.Table(
-            "Poisoning",
-            Stream.concat(
-                    Stream.of("rule"),
-                    kinds.stream()
-                        .flatMap(
-                            kind ->
-                                kind == Poisoning.Kind.BACKDOOR
-                                    ? Stream.of("backdoor", "its trigger works")
-                                    : Stream.of(kind.toString())))
-                .toList(),
-            brief),
+        result.summary(),
         "%s, %d of %d sites attack, after %d rounds: %s."
             .formatted(
-                name,
+                result.name(),
                 attackers,
                 sites,
                 plain.rounds(),
-                classes ? "test accuracy, higher is better" : "held-out loss, lower is better"));
+                result.classes()
+                    ? "test accuracy, higher is better"
+                    : "held-out loss, lower is better"));
     if (ownJob != null) {
       out()
           .printf(
@@ -835,30 +432,17 @@ final class AttackCommand extends Verb {
               plain.update().maxWeight(),
               (ownJob.aggregation().name() + " " + Kinds.parameters(ownJob.aggregation().rule()))
                   .replace("Infinity", "none"));
-      if (classes) {
+      if (result.classes()) {
         out()
             .println(
                 "Each site had at most 100 rows. Accuracy hides harm to a rare class: --out also gives the losses.");
       }
     }
-    if (brief.stream().anyMatch(row -> row.contains("job failed"))) {
+    if (result.anyFailed()) {
       out()
           .println(
               "job failed: a round missed its quorum, as when an update beyond update.max-abs is refused. Try a smaller --factor.");
     }
-    report.add(
-        new Sheet.Table(
-            "Poisoned runs",
-            List.of(
-                "rule",
-                "parameters",
-                "initialLoss",
-                "cleanLoss",
-                "attackedLoss",
-                "rise",
-                "attack",
-                "accuracy",
-                "backdoor"),
-            whole));
+    report.add(result.runs());
   }
 }

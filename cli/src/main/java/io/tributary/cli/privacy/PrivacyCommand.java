@@ -126,7 +126,7 @@ public final class PrivacyCommand extends Noun {
       try {
         PrivacyRules.requireBounds(epsilon == null ? 1 : epsilon, delta, "");
       } catch (IllegalArgumentException e) {
-        throw usage(e.getMessage().replace("privacy.", "--"), e);
+        throw usage(String.valueOf(e.getMessage()).replace("privacy.", "--"), e);
       }
       Usage.require(
           steps.records == null || delta * steps.records < 1,

@@ -1,5 +1,6 @@
 package io.tributary.cli.progress;
 
+import io.tributary.common.wire.Route;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,11 @@ public record Activity(String text, boolean working, LongFunction<String> still)
   /** Another party has to act first. */
   public static Activity waiting(String text) {
     return new Activity(text, false, seconds -> ", for " + seconds + " s");
+  }
+
+  /** A coordinator is asked one question. */
+  public static Activity asking(Route route) {
+    return waiting("waits for " + route + ", 20 s at most");
   }
 
   private static String computed() {

@@ -5,13 +5,16 @@ import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.simulate.Recipe;
-import io.tributary.cli.simulate.Score;
 import io.tributary.cli.simulate.SimulateCommand;
-import io.tributary.cli.simulate.Study;
-import io.tributary.cli.simulate.Trials;
+import io.tributary.cli.simulate.StudyDisplay;
+import io.tributary.cli.simulate.StudyOptions;
+import io.tributary.cli.simulate.StudyOptions.Setting;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Sheet;
+import io.tributary.simulation.study.Score;
+import io.tributary.simulation.study.Study;
+import io.tributary.simulation.study.Trials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +74,7 @@ final class ReproduceCommand extends Verb {
           "Change a key of the job in all rows, such as rounds=2. The table is then marked as changed.")
   private Map<String, String> set = new LinkedHashMap<>();
 
-  @Mixin private Study.Options options;
+  @Mixin private StudyOptions options;
   @Mixin private Output output;
 
   @Override
@@ -91,7 +94,7 @@ final class ReproduceCommand extends Verb {
             .toList();
     String title = String.valueOf(directory.toAbsolutePath().normalize().getFileName());
     Path folder = options.folder(title);
-    List<Study.Setting> settings = new ArrayList<>();
+    List<Setting> settings = new ArrayList<>();
     for (Recipe.Row row : rows) {
       Map<String, String> changes = row.changes();
       changes.putAll(set);
@@ -102,14 +105,13 @@ final class ReproduceCommand extends Verb {
               directory.resolve(TABLE),
               words,
               "Take it out. If you trust it, state it on the command line of `tributary sweep`");
-      settings.add(new Study.Setting(row.name(), changes, words));
+      settings.add(new Setting(row.name(), changes, words));
     }
     recipe.provide(data, folder.resolve("data"));
     int count = seeds == null ? recipe.seeds() : seeds;
     Study study =
-        new Study(
-            directory.resolve("job.yaml"), "--set", settings, null, count, folder, options, err());
-    List<Trials> all = study.run(out());
+        options.plan(directory.resolve("job.yaml"), "--set", settings, null, count, folder);
+    List<Trials> all = options.run(study, out(), err());
     if (all.isEmpty()) {
       return 0;
     }
@@ -160,7 +162,7 @@ final class ReproduceCommand extends Verb {
         json,
         text -> {
           text.println(heading + "\n");
-          Study.print(text, table, json);
+          StudyDisplay.print(text, table, json);
           Trials.failures(all).forEach(text::println);
         });
     return missed == 0 ? 0 : UserErrorException.Kind.FAILED.exitCode();

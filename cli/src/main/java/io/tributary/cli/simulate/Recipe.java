@@ -12,6 +12,7 @@ import io.tributary.common.config.Word;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.simulation.study.Score;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -4,67 +4,30 @@ import io.tributary.cli.Main;
 import io.tributary.cli.OutputFormat;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
-import io.tributary.cli.job.JobCommand;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.options.ParentWatch;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataFormat;
-import io.tributary.client.data.DataSource;
-import io.tributary.client.data.Table;
-import io.tributary.client.data.TableExamples;
-import io.tributary.client.data.TableReading;
-import io.tributary.client.train.ProgramFile;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
-import io.tributary.common.job.RoundRules;
-import io.tributary.common.job.Scores;
-import io.tributary.common.model.ExternalConfig;
-import io.tributary.common.model.ModelConfig;
-import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.store.DurableFiles;
-import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
-import io.tributary.common.tls.CertificateFiles;
-import io.tributary.coordinator.JobSheet;
-import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.simulation.virtual.Cluster;
+import io.tributary.simulation.run.RunOutcome;
+import io.tributary.simulation.run.Scenario;
+import io.tributary.simulation.run.ScenarioRun;
+import io.tributary.simulation.study.StudyFolder;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.Partition;
-import io.tributary.simulation.virtual.SimulatedData;
-import io.tributary.simulation.virtual.Simulation;
-import io.tributary.simulation.virtual.SimulationListener;
-import io.tributary.simulation.virtual.SimulationOptions;
-import io.tributary.simulation.virtual.SimulationResult;
-import io.tributary.simulation.virtual.TextRecords;
-import io.tributary.simulation.virtual.TrainerProcesses;
-import io.tributary.training.Evaluation;
-import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.network.NetworkKind;
-import io.tributary.training.table.ScaledRows;
-import io.tributary.training.table.TableEngine;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.Stack;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -240,7 +203,7 @@ public final class SimulateCommand extends Verb {
   private Long seed;
 
   @Option(names = "--rounds", description = "The number of rounds. Default: the job's.")
-  Integer rounds;
+  private Integer rounds;
 
   @Option(names = "--cohort", description = "Updates wanted a round. Default: see below.")
   private Integer cohort;
@@ -269,7 +232,7 @@ public final class SimulateCommand extends Verb {
       description =
           "Threads that each site trains with, as training.threads in a real site's file. Another"
               + " number rounds differently, so the model's digest changes. Default: ${DEFAULT-VALUE}.")
-  int threads = 1;
+  private int threads = 1;
 
   @Option(
       names = "--out",
@@ -287,9 +250,6 @@ public final class SimulateCommand extends Verb {
               + " Default: ${DEFAULT-VALUE}.")
   private OutputFormat output = OutputFormat.TEXT;
 
-  private SimulationListener quiet; // hears the rounds in place of the user
-  private Integer countedSites; // kept, because counting may read all texts
-
   @Override
   public Integer call() throws IOException {
     Usage.require((job == null) != (study == null), "state either --job FILE or --next-of FOLDER");
@@ -298,7 +258,7 @@ public final class SimulateCommand extends Verb {
     }
     if (study != null) {
       Usage.require(
-          out == null && cluster().isEmpty(),
+          out == null && scenario().cluster().isEmpty(),
           "--next-of works without --out and without a cluster");
       Usage.require(Files.isDirectory(study), "--next-of " + study + " is no folder");
       return study();
@@ -335,16 +295,10 @@ public final class SimulateCommand extends Verb {
       throws IOException {
     Usage.require(job != null, "--job is missing: name the job's file");
     tables = written;
-    JobSpec stated = JobFiles.read(job, this::siteCount);
-    Usage.require(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
-    SimulatedData rows = stated.modelConfig() instanceof TextModelConfig ? texts(stated) : table();
-    Usage.require(
-        sites != null, "--sites is missing: say how many, or name a table's --site-column");
-    Deal deal =
-        Deal.of(
-            new SimulationRequest(job, data, sites, partition, 0, seed, null, null, null, 1, 1)
-                .resolve(Path.of(""), rows));
-    Path page = plot == null ? null : deal.sheet(stated.name()).write(plot, force, Map.of()).get(0);
+    ScenarioRun.Shares shares =
+        new ScenarioRun(dealing(), job, new RunPrinter(out(), err())).deal();
+    Deal deal = shares.deal();
+    Path page = plot == null ? null : deal.sheet(shares.job()).write(plot, force, Map.of()).get(0);
     return print(
         output,
         deal,
@@ -357,23 +311,7 @@ public final class SimulateCommand extends Verb {
         });
   }
 
-  /** The launcher hands a command with --cluster to Spark, which starts it beside the provider. */
-  Optional<Cluster> cluster() {
-    Optional<Cluster> cluster =
-        ServiceLoader.load(Cluster.class, Cluster.class.getClassLoader()).findFirst();
-    Usage.require(
-        address == null || cluster.map(Cluster::address).equals(Optional.of(address)),
-        cluster.isEmpty()
-            ? "--cluster needs Spark: start it by bin/tributary or spark-submit, as"
-                + " docs/reference/simulation.md says"
-            : "spark-submit --master says where the cluster is: leave out --cluster");
-    Usage.require(
-        cluster.isEmpty() || workers == null,
-        "a cluster's cores are its workers: leave out --workers");
-    return cluster;
-  }
-
-  /** A command of these options, for a job of a {@link Study}. */
+  /** A command of these options, for a job of a study. */
   public static SimulateCommand of(List<String> words) {
     return new SimulateCommand().and(words);
   }
@@ -445,306 +383,95 @@ public final class SimulateCommand extends Verb {
     return new CommandLine(new SimulateCommand()).getCommandSpec().findOption(name) != null;
   }
 
-  /** Runs a job of a study without a word on its rounds, beside others that share its tables. */
-  void quietly(
-      Path file,
-      Integer cores,
-      Map<DataSource, Table> read,
-      SimulationListener listener,
-      PrintWriter warnings)
-      throws IOException {
-    workers = cores;
-    tables.shared = read;
-    quiet = listener;
-    int unusedInResult = inStudy(file, new PrintWriter(Writer.nullWriter()), warnings);
+  /** The options that say how the data is dealt. */
+  private Scenario dealing() {
+    return new Scenario()
+        .data(data)
+        .builtIn(new Plays())
+        .reading(tables.stated())
+        .text(textColumns)
+        .label(labelColumn)
+        .sites(sites)
+        .siteColumn(siteColumn)
+        .partition(partition)
+        .seed(seed)
+        .network(network)
+        .kind(kind)
+        .trainer(trainer);
   }
 
-  private int inStudy(Path file, PrintWriter results, PrintWriter warnings) throws IOException {
-    commandLine().setOut(results).setErr(warnings);
-    job = file;
-    study = file.toAbsolutePath().getParent();
-    out = Study.out(file);
-    return simulate(out);
+  /** What the options ask for. */
+  public Scenario scenario() {
+    return dealing()
+        .test(test)
+        .dropout(dropout)
+        .masks(masks)
+        .rounds(rounds)
+        .cohort(cohort)
+        .quorum(quorum)
+        .threads(threads)
+        .initialWeights(initialWeights)
+        .clusterAddress(address);
   }
 
   /** Takes the folder's jobs, one after the other. */
   private int study() throws IOException {
     List<String> words = commandLine().getParseResult().expandedArgs();
     List<String> stated = words.subList(words.indexOf("simulate") + 1, words.size());
-    Set<Path> tried = new HashSet<>();
     List<Integer> exitCodes = new ArrayList<>(List.of(0));
-    int busy;
-    int before;
-    do {
-      busy = 0;
-      before = tried.size();
-      List<Path> files;
-      try (Stream<Path> all = Files.list(study)) {
-        files = all.filter(file -> file.toString().endsWith(".yaml")).sorted().toList();
-      }
-      Usage.require(!files.isEmpty(), "--next-of " + study + " has no job file *.yaml");
-      for (Path file : files) {
-        if (tried.contains(file) || Study.hasEnded(file)) {
-          continue;
-        }
-        try {
-          Study.Work work =
-              () -> {
-                tried.add(file);
-                out().println("Takes " + file);
-                SimulateCommand one =
-                    of(
-                        stated,
-                        Study.optionsFile(file),
-                        Study.options(file),
-                        "If you trust it, add the same words to your command line");
-                exitCodes.add(one.inStudy(file, out(), err()));
-              };
-          busy += Study.take(file, work) ? 0 : 1;
-        } catch (UserErrorException | IOException e) {
-          tried.add(file);
-          err()
-              .println(
-                  "tributary: "
-                      + file
-                      + " is left undone: "
-                      + OneLine.ofEach(
-                          e instanceof IOException io ? Study.whyNot(io) : e.getMessage()));
-          exitCodes.add(UserErrorException.Kind.FAILED.exitCode());
-        }
-      }
-    } while (tried.size() > before);
+    StudyFolder.Taken taken =
+        StudyFolder.takeAll(
+            study,
+            file -> {
+              out().println("Takes " + file);
+              SimulateCommand one =
+                  of(
+                      stated,
+                      StudyFolder.optionsFile(file),
+                      StudyFolder.options(file),
+                      "If you trust it, add the same words to your command line");
+              one.commandLine().setOut(out()).setErr(err());
+              one.job = file;
+              one.out = StudyFolder.out(file);
+              exitCodes.add(one.simulate(one.out));
+            },
+            (file, why) -> {
+              err().println("tributary: " + file + " is left undone: " + OneLine.ofEach(why));
+              exitCodes.add(UserErrorException.Kind.FAILED.exitCode());
+            });
     err()
         .printf(
             "No job of %s is left to take: this process took %d, and others are at work on %d.%nA job that has ended is not run again, also with other options: delete its NAME.out for that.%n",
-            study, tried.size(), busy);
+            study, taken.here(), taken.elsewhere());
     return Collections.max(exitCodes);
   }
 
-  private void requireOptionsFit(ModelConfig model) {
-    Usage.require(
-        trainer == null || (model instanceof ExternalConfig && network == null),
-        "--trainer goes with model.external, and without --network");
-    Usage.require(
-        (model instanceof ExternalConfig) == (network != null || trainer != null),
-        "a job with model.external needs --network FILE or --trainer COMMAND, and no other job takes them");
-    Usage.require(
-        test == null || model instanceof TableConfig,
-        "--test is for jobs with data.features or data.image: leave it out");
-  }
-
-  /** The number of sites of a job on texts. */
-  public int siteCount() {
-    if (countedSites == null) {
-      countedSites = textRequest().siteCount();
-    }
-    Usage.requireRange("--sites", countedSites, 1, Partition.MAX_SITES);
-    return countedSites;
-  }
-
-  /** The folders of the texts' files, where they are labels or sites for this job; else empty. */
-  String folders(JobSpec stated) {
-    if (data == null
-        || !(stated.modelConfig() instanceof TextModelConfig)
-        || (sites != null && stated.objective() != Objective.CLASSIFICATION)) {
-      return "";
-    }
-    return DataFiles.at(data).stream()
-        .map(file -> data.relativize(file).getParent())
-        .toList()
-        .toString();
-  }
-
-  private TextRequest textRequest() {
-    return new TextRequest(
-        data,
-        () -> tables.texts(data, textColumns, labelColumn),
-        textColumns != null || labelColumn != null,
-        sites,
-        siteColumn,
-        partition);
-  }
-
-  /** Reads texts that are dealt whole, and takes their natural sites; null for running text. */
-  private TextRecords texts(JobSpec stated) {
-    TextRecords texts =
-        textRequest().read(stated, warning -> err().println("warning: " + warning)).orElse(null);
-    Usage.require(
-        texts == null || !tables.excludesTexts(),
-        "--decimal-comma and --resize are not for texts: leave them out");
-    choosePartition(sites == null ? "by-file" : "iid");
-    if (sites == null) {
-      sites = texts.parts().size();
-    }
-    return texts;
-  }
-
-  private void choosePartition(String standard) {
-    Usage.require(
-        siteColumn == null || partition == null || partition.equals("iid"),
-        "--site-column says where each row goes: leave out --partition");
-    partition = siteColumn != null ? "by-file" : partition != null ? partition : standard;
-  }
-
-  /** Reads the job's table, and takes its natural sites; null if a trainer has its own data. */
-  private SimulatedData.TableRows table() {
-    Usage.require(
-        textColumns == null && labelColumn == null,
-        "--text and --label are for texts, but the job reads a table: leave them out");
-    choosePartition("iid");
-    if (trainer != null && data == null && siteColumn == null && partition.equals("iid")) {
-      return null;
-    }
-    Usage.require(data != null, "the job reads a table: name it by --data FILE");
-    SimulatedData.TableRows rows =
-        new SimulatedData.TableRows(
-            tables.read(data, true),
-            siteColumn,
-            network == null ? null : ProgramFile.of(network),
-            kind);
-    if (sites == null && partition.equals("by-file")) {
-      sites = rows.naturalSites().size();
-    }
-    return rows;
-  }
-
-  private ScaledRows testRows(TableConfig model) {
-    Table table = tables.read(test);
-    TableReading reading =
-        new TableReading(table, IntStream.range(0, table.rows()), model).understood();
-    reading
-        .problems()
-        .forEach(warning -> err().println("warning: " + OneLine.of(warning.toString())));
-    Usage.require(reading.usable().length > 0, "--test " + test + " has no row without a gap");
-    return reading
-        .scaled(
-            reading.usable(), TableExamples.scaledHere(model, reading, reading.usable()).features())
-        .assembled(model.inputs() + 1);
-  }
-
   private int simulate(Path directory) throws IOException {
-    JobSpec stated = JobFiles.read(job, this::siteCount);
-    Usage.require(
-        !stated.asksStatistics(),
-        "statistics are asked of real sites: `tributary client explain` shows one site's answer");
-    Usage.require(
-        (stated.model().initialWeights() == null) == (initialWeights == null),
-        "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
-    requireOptionsFit(stated.modelConfig());
-    if (stated.modelConfig() instanceof TextModelConfig) {
-      return simulate(directory, stated, texts(stated));
-    }
-    SimulatedData.TableRows rows = table();
-    try (TrainerProcesses processes =
-        trainer == null ? null : new TrainerProcesses(trainer, rows)) {
-      return simulate(directory, stated, processes == null ? rows : processes);
-    }
-  }
-
-  private int simulate(Path directory, JobSpec stated, SimulatedData rows) throws IOException {
-    Usage.require(
-        sites != null, "--sites is missing: say how many, or name a table's --site-column");
-    Usage.require(
-        test == null || stated.model().personal() == null,
-        "--test does not go with model.personal: only the sites have whole models; leave it out");
-    ScaledRows tested = test == null ? null : testRows((TableConfig) stated.modelConfig());
-    SimulationOptions options =
-        new SimulationRequest(
-                job, data, sites, partition, dropout, seed, rounds, cohort, quorum, workers,
-                threads)
-            .resolve(directory, rows);
-    Optional<Cluster> cluster = cluster();
-    if (cluster.isEmpty()) {
-      Workers.requireRoom(options.job(), options.workers());
-    }
-    RoundRules rules = options.job().round();
-    double share = (double) Math.min(rules.selectedSites(), options.sites()) / options.sites();
-    SimulationDisplay display =
-        new SimulationDisplay(
-            out(),
-            options.job().rounds() * share,
-            options.data().unit(),
-            stated.countsRightTokens() ? Objective.CLASSIFICATION : stated.objective());
-    display.onTest(stated.evaluatesOnTest());
-    if (quiet == null) {
-      LiveLine.show(display);
-    }
-    SimulationResult result =
-        Simulation.run(
-            Kinds.with(
-                Kinds.with(options.withMasks(masks), "initial-weights", initialWeights),
-                "test",
-                tested),
-            quiet == null ? display : quiet,
-            cluster);
+    RunPrinter printer = new RunPrinter(out(), err());
+    RunOutcome outcome = new ScenarioRun(scenario(), job, printer).run(directory, workers);
+    boolean completed = outcome.result().isCompleted();
     if (study == null) {
       LiveLine.finish();
     }
-    Map<String, Object> json = Json.fields(result);
-    List<String> more = new ArrayList<>();
-    ModelDirectory model =
-        CoordinatorHome.job(directory.resolve("coordinator"), stated.name()).modelDirectory();
-    if (siteColumn != null) {
-      json.put("partition", "column:" + siteColumn);
-    }
-    if (tested != null && result.isCompleted()) {
-      Double loss = result.finalLoss();
-      Scores scores = result.scores();
-      if (!stated.evaluatesOnTest()) {
-        try (TableEngine engine =
-            new TableEngine(model.description().table(), model.weights(model.description()))) {
-          Evaluation evaluation = engine.evaluate(tested, done -> {});
-          loss = evaluation.meanLoss();
-          scores = evaluation.answers().scores(stated.data(), tested.count());
-        }
-      }
-      json.put("testLoss", loss);
-      json.put("testScores", scores);
-      more.add(
-          String.format(
-              Locale.ROOT,
-              "%s: loss %.4f; %s",
-              test,
-              loss,
-              scores == null ? "no scores" : scores.sentence()));
-    }
-    if (rows != null && share < 1) {
-      more.add(
-          "Each round trained at %s of %s sites; --cohort %2$s takes all."
-              .formatted(rules.cohort(), sites));
-    }
-    if (out != null) {
-      String how =
-          "%d sites, partition %s, dropout %s, %d threads, data %s; seconds are virtual"
-              .formatted(sites, json.get("partition"), dropout, threads, options.dataName());
-      more.add(
-          "The report is "
-              + JobSheet.report(
-                      out.resolve("coordinator"),
-                      out.resolve("certs").resolve(CertificateFiles.ROOT),
-                      stated.name(),
-                      JobCommand.Report.about(how),
-                      out.resolve("report.html"),
-                      true)
-                  .get(0));
-    }
-    more.add(
-        out == null
-            ? "The model is deleted now; --out DIR keeps it."
-            : "The model is in " + model.path());
-    if (out != null && study == null && result.isCompleted()) {
-      more.addAll(NextSteps.afterSimulation(options.job(), out));
+    List<String> more = RunPrinter.remarks(outcome, test);
+    if (out == null) {
+      more.add("The model is deleted now; --out DIR keeps it.");
+    } else {
+      more.add("The report is " + outcome.writeReport());
+      more.add("The model is in " + outcome.model());
     }
     if (study != null) {
-      DurableFiles.write(out.resolve(Study.RESULT), Json.MAPPER.writeValueAsBytes(json));
+      StudyFolder.markEnded(job, outcome);
+    } else if (out != null && completed) {
+      more.addAll(NextSteps.afterSimulation(outcome.options().job(), out));
     }
     print(
         output,
-        json,
+        outcome.fields(),
         text -> {
-          display.conclude(result);
+          printer.conclude(outcome);
           more.forEach(text::println);
         });
-    return result.isCompleted() ? 0 : UserErrorException.Kind.FAILED.exitCode();
+    return completed ? 0 : UserErrorException.Kind.FAILED.exitCode();
   }
 }

@@ -3,15 +3,18 @@ package io.tributary.cli.sweep;
 import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
-import io.tributary.cli.job.JobChanges;
-import io.tributary.cli.simulate.Score;
 import io.tributary.cli.simulate.SimulateCommand;
-import io.tributary.cli.simulate.Study;
-import io.tributary.cli.simulate.Trials;
+import io.tributary.cli.simulate.StudyDisplay;
+import io.tributary.cli.simulate.StudyOptions;
+import io.tributary.cli.simulate.StudyOptions.Setting;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.simulation.study.Score;
+import io.tributary.simulation.study.Study;
+import io.tributary.simulation.study.Trials;
+import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -89,17 +92,17 @@ final class SweepCommand extends Verb {
       description = "The command of a trainer, as for simulate. It must be the last option.")
   private List<String> trainer;
 
-  @Mixin private Study.Options options;
+  @Mixin private StudyOptions options;
   @Mixin private Output output;
   @Unmatched private List<String> others = new ArrayList<>();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     JobSpec stated = JobFiles.read(job, () -> siteCount(settings("").get(0)));
-    List<Study.Setting> settings = settings(stated.name());
+    List<Setting> settings = settings(stated.name());
     Path folder = options.folder(stated.name());
-    Study study = new Study(job, "--vary", settings, seed, seeds, folder, options, err());
-    List<Trials> all = study.run(out());
+    Study study = options.plan(job, "--vary", settings, seed, seeds, folder);
+    List<Trials> all = options.run(study, out(), err());
     if (all.isEmpty()) {
       return 0;
     }
@@ -129,7 +132,7 @@ final class SweepCommand extends Verb {
     json.put("settings", all.stream().map(Trials::summary).toList());
     List<String> more = new ArrayList<>(Trials.failures(all));
     if (!ranked.isEmpty()) {
-      Study.Setting best = settings.get(all.indexOf(ranked.get(0)));
+      Setting best = settings.get(all.indexOf(ranked.get(0)));
       Path file = folder.resolve("best").resolve("job.yaml"); // beside the runs it would be one
       String yaml =
           "# The best by %s%s: %s\n# tributary simulate --job %s %s\n%s"
@@ -149,14 +152,14 @@ final class SweepCommand extends Verb {
     output.print(
         json,
         text -> {
-          Study.print(text, table, json);
+          StudyDisplay.print(text, table, json);
           more.forEach(text::println);
         });
     return ranked.isEmpty() ? UserErrorException.Kind.FAILED.exitCode() : 0;
   }
 
-  private static int siteCount(Study.Setting setting) {
-    return SimulateCommand.of(setting.options()).siteCount();
+  private static int siteCount(Setting setting) {
+    return SimulateCommand.of(setting.options()).scenario().siteCounter().getAsInt();
   }
 
   private Sheet.Table table(List<Trials> all, List<Trials> ranked, List<Score> shown) {
@@ -174,7 +177,7 @@ final class SweepCommand extends Verb {
   }
 
   /** Every combination; the last key changes fastest. */
-  private List<Study.Setting> settings(String name) {
+  private List<Setting> settings(String name) {
     List<String> common = new ArrayList<>(others);
     if (trainer != null) {
       common.add("--trainer");
@@ -183,8 +186,7 @@ final class SweepCommand extends Verb {
     Usage.require(
         others.stream().noneMatch(word -> word.startsWith("--next-of")),
         "a sweep makes its own folder of jobs: name it by --out, and leave out --next-of");
-    List<Study.Setting> settings =
-        List.of(new Study.Setting(varied.isEmpty() ? name : "", Map.of(), common));
+    List<Setting> settings = List.of(new Setting(varied.isEmpty() ? name : "", Map.of(), common));
     Set<String> keys = new HashSet<>();
     for (String each : varied) {
       String[] parts = each.split("=", 2);
@@ -202,8 +204,8 @@ final class SweepCommand extends Verb {
           !isOption
               || !Set.of("job", "out", "workers", "next-of", "cluster", "trainer").contains(key),
           "--vary " + key + ": that is the same for all runs of a sweep");
-      List<Study.Setting> product = new ArrayList<>();
-      for (Study.Setting before : settings) {
+      List<Setting> product = new ArrayList<>();
+      for (Setting before : settings) {
         for (String value : values) {
           Map<String, String> set = new LinkedHashMap<>(before.set());
           List<String> words = new ArrayList<>(before.options());
@@ -212,8 +214,7 @@ final class SweepCommand extends Verb {
           } else {
             set.put(key, value);
           }
-          product.add(
-              new Study.Setting((before.name() + " " + key + "=" + value).strip(), set, words));
+          product.add(new Setting((before.name() + " " + key + "=" + value).strip(), set, words));
         }
       }
       settings = product;

@@ -1,4 +1,4 @@
-package io.tributary.cli.job;
+package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -9,7 +9,6 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.config.YamlTree;
 import io.tributary.common.job.JobSpec;
-import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

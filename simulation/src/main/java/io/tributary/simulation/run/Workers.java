@@ -1,4 +1,4 @@
-package io.tributary.cli.simulate;
+package io.tributary.simulation.run;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;

@@ -1,4 +1,4 @@
-package io.tributary.cli.simulate;
+package io.tributary.simulation.study;
 
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.KebabCase;
@@ -6,6 +6,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import java.util.Objects;
 import java.util.OptionalDouble;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** A number by which runs are compared. */
 public enum Score {
@@ -24,7 +25,7 @@ public enum Score {
   F1;
 
   /** Of one evaluation; null if it has none. */
-  Double of(RoundRecord.HeldOut judged) {
+  @Nullable Double of(RoundRecord.HeldOut judged) {
     Scores all = judged.scores();
     return switch (this) {
       case LOSS -> judged.loss();
@@ -39,7 +40,8 @@ public enum Score {
     };
   }
 
-  private static Double ofSites(RoundRecord.HeldOut judged, Function<Scores, Double> score) {
+  private static @Nullable Double ofSites(
+      RoundRecord.HeldOut judged, Function<Scores, Double> score) {
     OptionalDouble mean =
         judged.sites().stream()
             .map(site -> site.scores() == null ? null : score.apply(site.scores()))
@@ -49,7 +51,7 @@ public enum Score {
     return mean.isPresent() ? mean.getAsDouble() : null;
   }
 
-  boolean lowerIsBetter() {
+  public boolean lowerIsBetter() {
     return this == LOSS || this == RMSE || this == ROUNDS;
   }
 

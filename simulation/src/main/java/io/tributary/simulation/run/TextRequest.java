@@ -1,4 +1,4 @@
-package io.tributary.cli.simulate;
+package io.tributary.simulation.run;
 
 import static io.tributary.common.config.UserErrorException.usage;
 
@@ -16,23 +16,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a command line says about the texts of a simulation; null where it says nothing.
+ * What a scenario says about the texts of a simulation; null where it says nothing.
  *
  * @param data null for the plays
  * @param source how that is read
  * @param namesColumns whether {@code --text} or {@code --label} is stated
  */
-public record TextRequest(
-    Path data,
+record TextRequest(
+    @Nullable Path data,
     Supplier<DataSource> source,
     boolean namesColumns,
-    Integer sites,
-    String siteColumn,
-    String partition) {
+    @Nullable Integer sites,
+    @Nullable String siteColumn,
+    @Nullable String partition) {
   /** The number of sites, found without the job, whose cohort may follow from it. */
-  public int siteCount() {
+  int siteCount() {
     if (sites != null) {
       return sites;
     }
@@ -44,9 +45,9 @@ public record TextRequest(
   /**
    * Reads the texts that are dealt whole.
    *
-   * @return empty for running text, which {@link SimulationRequest} reads and deals by paragraphs
+   * @return empty for running text, which is dealt by paragraphs
    */
-  public Optional<TextRecords> read(JobSpec job, Consumer<String> warnings) {
+  Optional<TextRecords> read(JobSpec job, Consumer<String> warnings) {
     boolean classifies = job.objective() == Objective.CLASSIFICATION || job.readsAnnotations();
     if (data == null && (classifies || namesColumns || siteColumn != null)) {
       throw usage(

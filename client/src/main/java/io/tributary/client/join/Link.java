@@ -1,10 +1,11 @@
-package io.tributary.cli.client;
+package io.tributary.client.join;
+
+import static java.util.Objects.requireNonNull;
 
 import io.netty.handler.ssl.SslContext;
-import io.tributary.cli.progress.Activity;
-import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsProvider;
 import io.tributary.common.wire.ClientMessages;
@@ -22,6 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one question to a coordinator has shown.
@@ -31,7 +33,10 @@ import javax.net.ssl.SSLSession;
  * @param ahead how far this machine's clock is ahead of the coordinator's; null without an answer
  */
 public record Link(
-    Tls tls, CertificateAnswer answer, Duration ahead, WireConnectException failure) {
+    @Nullable Tls tls,
+    @Nullable CertificateAnswer answer,
+    @Nullable Duration ahead,
+    @Nullable WireConnectException failure) {
   /** Clocks that differ by more are worth a warning. */
   private static final Duration TOLERANCE = Duration.ofMinutes(1);
 
@@ -64,7 +69,7 @@ public record Link(
   }
 
   public static Link ask(Route route, SslContext context, Envelope request) {
-    LiveLine.show(() -> Activity.waiting("waits for " + route + ", 20 s at most"));
+
     AtomicReference<Tls> tls = new AtomicReference<>();
     try (WireClient wire = new WireClient(Clock.systemUTC())) {
       return wire.ask(route, context, request, session -> tls.set(Tls.of(session)))
@@ -87,7 +92,7 @@ public record Link(
   }
 
   /** Returns this link if it has an answer. */
-  public Link answered() {
+  private Link answered() {
     if (failure != null) {
       throw failure.refusal().isPresent()
           ? UserErrorException.refused(failure.getMessage(), failure)
@@ -96,7 +101,23 @@ public record Link(
     return this;
   }
 
+  /** The handshake of a link that has an answer; else its failure is thrown. */
+  public Tls handshake() {
+    return requireNonNull(answered().tls);
+  }
+
+  /** The certificates in the answer. */
+  List<X509Certificate> issued() {
+    return Certificates.chain(requireNonNull(answered().answer).getChainList());
+  }
+
+  /** Why there is no answer. */
+  public String problem() {
+    return String.valueOf(requireNonNull(failure).getMessage());
+  }
+
   public String clock() {
+    Duration ahead = requireNonNull(answered().ahead);
     return ahead.abs().compareTo(TOLERANCE) < 0
         ? "agrees with the coordinator's"
         : "WARNING: %d s %s the coordinator's: set both by NTP"

@@ -1,4 +1,4 @@
-package io.tributary.cli.simulate;
+package io.tributary.simulation.study;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -24,6 +24,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The runs of one setting, which differ in their seed alone. */
 public record Trials(String name, List<Trial> runs) {
@@ -41,7 +42,7 @@ public record Trials(String name, List<Trial> runs) {
    */
   public record Trial(
       long seed,
-      String failure,
+      @Nullable String failure,
       boolean target,
       int rounds,
       String modelDigest,
@@ -120,13 +121,13 @@ public record Trials(String name, List<Trial> runs) {
   }
 
   /** Null unless every run has it: a mean of the lucky seeds would flatter. */
-  public Double mean(Score score) {
+  public @Nullable Double mean(Score score) {
     double[] values = values(score);
     return values.length < runs.size() ? null : Arrays.stream(values).average().orElseThrow();
   }
 
   /** The standard deviation of a sample; null of a single run. */
-  private Double deviation(Score score) {
+  private @Nullable Double deviation(Score score) {
     Double mean = mean(score);
     return mean == null || runs.size() == 1
         ? null

@@ -1,4 +1,4 @@
-package io.tributary.cli.job;
+package io.tributary.training.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

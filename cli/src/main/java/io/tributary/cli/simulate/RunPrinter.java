@@ -1,0 +1,87 @@
+package io.tributary.cli.simulate;
+
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Table;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.Scores;
+import io.tributary.simulation.run.RunListener;
+import io.tributary.simulation.run.RunOutcome;
+import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.SimulationListener;
+import io.tributary.simulation.virtual.SimulationOptions;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Tells the user how one simulation goes. */
+final class RunPrinter implements RunListener {
+  private final PrintWriter out;
+  private final PrintWriter err;
+  private SimulationDisplay display; // null until it begins
+
+  RunPrinter(PrintWriter out, PrintWriter err) {
+    this.out = out;
+    this.err = err;
+  }
+
+  @Override
+  public void warning(String text) {
+    err.println("warning: " + text);
+  }
+
+  @Override
+  public Table read(DataSource source) {
+    LiveLine.show("reads " + Path.of(source.path()).getFileName());
+    return RunListener.super.read(source);
+  }
+
+  @Override
+  public SimulationListener begins(SimulationOptions options) {
+    JobSpec job = options.job();
+    display =
+        new SimulationDisplay(
+            out,
+            job.rounds() * share(options),
+            options.data().unit(),
+            job.countsRightTokens() ? Objective.CLASSIFICATION : job.objective());
+    display.onTest(job.evaluatesOnTest());
+    LiveLine.show(display);
+    return display;
+  }
+
+  void conclude(RunOutcome outcome) {
+    display.conclude(outcome.result());
+  }
+
+  /** Lines on the test set, and on sites that rounds left out. */
+  static List<String> remarks(RunOutcome outcome, Path test) {
+    List<String> lines = new ArrayList<>();
+    if (outcome.test() != null) {
+      Scores scores = outcome.test().scores();
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "%s: loss %.4f; %s",
+              test,
+              outcome.test().loss(),
+              scores == null ? "no scores" : scores.sentence()));
+    }
+    SimulationOptions options = outcome.options();
+    if (!(options.data() instanceof SimulatedData.Texts) && share(options) < 1) {
+      lines.add(
+          "Each round trained at %s of %s sites; --cohort %2$s takes all."
+              .formatted(options.job().round().cohort(), options.sites()));
+    }
+    return lines;
+  }
+
+  /** The share of the sites that a round selects. */
+  private static double share(SimulationOptions options) {
+    return (double) Math.min(options.job().round().selectedSites(), options.sites())
+        / options.sites();
+  }
+}

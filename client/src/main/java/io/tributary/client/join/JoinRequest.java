@@ -1,0 +1,26 @@
+package io.tributary.client.join;
+
+import java.nio.file.Path;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a site states when it joins. Null leaves the default, or what an earlier join has written.
+ *
+ * @param directory for key, client.yaml and state; by default site-NAME
+ * @param dataKeys more keys under {@code data} in the site's file, such as {@code text} and {@code
+ *     label}
+ * @param postQuantum whether to allow only the post-quantum key exchange
+ */
+public record JoinRequest(
+    @Nullable Path directory,
+    @Nullable Path data,
+    Map<String, Object> dataKeys,
+    @Nullable String proxy,
+    boolean postQuantum,
+    @Nullable Integer threads) {
+  /** A site with this data, and all defaults. */
+  public static JoinRequest of(Path directory, Path data) {
+    return new JoinRequest(directory, data, Map.of(), null, false, null);
+  }
+}

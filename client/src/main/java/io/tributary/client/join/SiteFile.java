@@ -1,0 +1,139 @@
+package io.tributary.client.join;
+
+import static io.tributary.common.config.UserErrorException.refused;
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.client.SiteConfig;
+import io.tributary.client.SiteTraining;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.TextColumns;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.usage.Require;
+import io.tributary.common.wire.Route;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The {@code client.yaml} of a site that joins. */
+final class SiteFile {
+  private final JoinRequest request;
+  private final Path directory;
+  private final JoinListener listener;
+
+  SiteFile(JoinRequest request, Path directory, JoinListener listener) {
+    this.request = request;
+    this.directory = directory;
+    this.listener = listener;
+  }
+
+  SiteConfig configuration(Route route) {
+    if (request.data() == null) {
+      throw usage("--data is missing: name this site's table, or a directory of its texts");
+    }
+    Map<String, Object> keys = new HashMap<>(request.dataKeys());
+    keys.put("path", absolute(request.data()));
+    return Require.checked(
+        () ->
+            new SiteConfig(
+                new SiteConfig.Coordinator(
+                    route.host(),
+                    route.port(),
+                    request.proxy() == null ? route.proxy() : request.proxy()),
+                Kinds.with(
+                    SiteConfig.Tls.in(directory), "require-post-quantum", request.postQuantum()),
+                directory.resolve("home").toString(),
+                withTextColumns(Kinds.create(DataSource.class, keys)),
+                null,
+                null,
+                new SiteTraining(null, request.threads()),
+                null,
+                null));
+  }
+
+  private DataSource withTextColumns(DataSource stated) {
+    Optional<DataSource> texts = TextColumns.detect(stated);
+    texts.ifPresent(
+        found ->
+            listener.found(
+                "columns",
+                found.text() == null
+                    ? "taken as words with tags: client.yaml gets data.format: conll"
+                    : "taken as texts: client.yaml gets data.text: %s and %s"
+                        .formatted(
+                            String.join(", ", found.text()),
+                            found.label() == null
+                                ? "no data.label"
+                                : "data.label: " + found.label())));
+    return texts.orElse(stated);
+  }
+
+  /** The file of an earlier join stays as its owner has left it. */
+  SiteConfig unchanged(Path file) {
+    SiteConfig config = SiteConfig.read(file);
+    DataSource kept = config.data() == null ? DataSource.of("none") : config.data();
+    requireSame(
+        file, "data.path", request.data() == null ? null : absolute(request.data()), kept.path());
+    request
+        .dataKeys()
+        .forEach(
+            (key, value) ->
+                requireSame(file, "data." + key, value, Kinds.parameters(kept).get(key)));
+    requireSame(file, "training.threads", request.threads(), config.training().threads());
+    requireSame(file, "coordinator.proxy", request.proxy(), config.coordinator().proxy());
+    requireSame(
+        file,
+        "tls.require-post-quantum",
+        request.postQuantum() ? true : null,
+        config.tls().requirePostQuantum());
+    return config;
+  }
+
+  private static void requireSame(
+      Path file, String key, @Nullable Object stated, @Nullable Object kept) {
+    if (stated != null && !stated.equals(kept)) {
+      throw refused(
+          "%s in %s is %s, but the command says %s: change the file, or leave the option out. Nothing was changed"
+              .formatted(
+                  key,
+                  file,
+                  Route.withoutPassword(Objects.toString(kept, "absent")),
+                  Route.withoutPassword(stated.toString())));
+    }
+  }
+
+  /**
+   * For its owner alone, because of the proxy's password; with relative paths, so that the
+   * directory can move.
+   */
+  void write(Path file, SiteConfig config) throws IOException {
+    Map<String, Object> keys = new LinkedHashMap<>();
+    keys.put("coordinator", config.coordinator());
+    keys.put(
+        "tls",
+        new SiteConfig.Tls(
+            CertificateFiles.SITE,
+            CertificateFiles.SITE_KEY,
+            CertificateFiles.ROOT,
+            request.postQuantum()));
+    keys.put("home", "home");
+    keys.put("data", config.data());
+    keys.put("policy", config.policy());
+    if (request.threads() != null) {
+      keys.put("training", config.training());
+    }
+    DurableFiles.writeOwnerOnly(file, ConfigReader.toYaml(keys).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String absolute(Path path) {
+    return path.toAbsolutePath().normalize().toString();
+  }
+}

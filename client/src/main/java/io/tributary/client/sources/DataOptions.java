@@ -1,0 +1,95 @@
+package io.tributary.client.sources;
+
+import io.tributary.client.SiteConfig;
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataSource;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.model.ImageSize;
+import io.tributary.common.usage.Require;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How data is read that is named by a path, and not by a site's file.
+ *
+ * @param config a site's file, for its column names, words and units
+ * @param layout keys under {@code data} that replace those of that file, such as {@code delimiter}
+ * @param resize the size to which images are brought, such as 128x96
+ */
+public record DataOptions(
+    @Nullable Path config, Map<String, Object> layout, @Nullable String resize) {
+  /** Leaves everything to be detected. */
+  public static final DataOptions DETECTED = new DataOptions(null, Map.of(), null);
+
+  /**
+   * A file or a directory: JSON Lines, a query or images by their endings, else CSV.
+   *
+   * @param persons whether to keep the site's {@code data.person}, which only training needs
+   */
+  public DataSource table(Path path, boolean persons) {
+    DataSource site = config == null ? null : SiteConfig.read(config).data();
+    Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
+    boolean json =
+        DataFiles.at(path).stream().anyMatch(file -> DataFormat.at(file) == DataFormat.JSON_LINES);
+    if (!persons) {
+      keys.remove("person");
+    }
+    keys.put("path", path.toString());
+    keys.put("format", json ? DataFormat.JSON_LINES : DataFormat.CSV);
+    DataFormat found = DataFormat.at(path);
+    if (found != DataFormat.SQL) {
+      keys.remove("database");
+    }
+    if (found == DataFormat.SQL || found == DataFormat.IMAGES) {
+      keys.put("format", found);
+    } else {
+      keys.remove("resize");
+    }
+    if (keys.get("format") != DataFormat.CSV) {
+      keys.keySet()
+          .removeAll(
+              Set.of("delimiter", "header", "sheet", "header-line", "footer-rows", "quotes"));
+    }
+    if (resize != null) {
+      Require.that(
+          resize.matches("\\d{1,5}x\\d{1,5}"),
+          "--resize is " + resize + " but must be like 128x96");
+      String[] sides = resize.split("x", -1);
+      keys.put(
+          "resize",
+          Require.checked(
+              () -> new ImageSize(Integer.valueOf(sides[0]), Integer.valueOf(sides[1]), null)));
+      keys.put("format", DataFormat.IMAGES);
+    }
+    return withLayout(keys);
+  }
+
+  /** Texts, with these columns in place of those of the site's file; either may be null. */
+  public DataSource texts(Path path, @Nullable List<String> text, @Nullable String label) {
+    DataSource site = config == null ? null : SiteConfig.read(config).data();
+    Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
+    keys.put("path", path.toString());
+    if (text != null) {
+      keys.put("text", text);
+    }
+    if (label != null) {
+      keys.put("label", label);
+    }
+    return withLayout(keys);
+  }
+
+  private DataSource withLayout(Map<String, Object> keys) {
+    keys.putAll(layout);
+    return Require.checked(() -> Kinds.create(DataSource.class, keys));
+  }
+
+  /** Whether an option is stated that only numbers or pictures have a use for. */
+  public boolean excludesTexts() {
+    return layout.containsKey("decimal-comma") || resize != null;
+  }
+}

@@ -1,0 +1,68 @@
+package io.tributary.simulation.experiment;
+
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.TableReading;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.random.CounterRandom;
+import io.tributary.common.usage.Require;
+import io.tributary.simulation.attack.Corpus;
+import io.tributary.training.table.ScaledRows;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Makes a user's job and table fit for the experiments. */
+public final class OwnJobs {
+  /** Most records of a table that are held. */
+  private static final int MOST_ROWS = 5_000;
+
+  private OwnJobs() {}
+
+  /** Reads a job, and refuses one that cannot be attacked. */
+  public static JobSpec read(Path job) {
+    JobSpec own = JobSpec.read(job);
+    Require.that(
+        !own.asksStatistics(), job + " asks for statistics: name a job that trains a model");
+    Require.that(
+        !(own.modelConfig() instanceof ExternalConfig),
+        "the attacks compute with the model, so it must be one of Tributary's: leave model.external out");
+    Require.that(
+        own.model().initialWeights() == null,
+        "the attacked jobs start from new weights: leave model.initial-weights out");
+    Require.that(
+        own.model().personal() == null,
+        "the attacks need the whole model, also with noise: leave model.personal out");
+    return own;
+  }
+
+  /** The usable rows of a table, as a job reads them; of a large one a sample. */
+  public static Corpus.Rows rows(String name, JobSpec job, Table table) {
+    TableConfig model = (TableConfig) job.modelConfig();
+    TableReading reading =
+        new TableReading(table, IntStream.range(0, table.rows()), model).understood();
+    int[] usable = reading.usable();
+    int[] sample =
+        IntStream.of(new CounterRandom(0, "sample").permutation(usable.length))
+            .limit(MOST_ROWS)
+            .map(i -> usable[i])
+            .toArray();
+    TableConfig scaled = TableExamples.scaledHere(model, reading, sample);
+    ScaledRows read = reading.scaled(sample, scaled.features());
+    List<float[]> rows = new ArrayList<>();
+    for (int row = 0; row < sample.length; row++) {
+      rows.add(new float[model.inputs() + 1]);
+      read.source().read(row, rows.get(row));
+    }
+    return new Corpus.Rows(
+        name,
+        model.image() != null
+            ? job
+            : Kinds.with(job, "data", Kinds.with(job.data(), "features", scaled.features())),
+        rows);
+  }
+}

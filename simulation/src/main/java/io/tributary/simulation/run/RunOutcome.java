@@ -1,0 +1,62 @@
+package io.tributary.simulation.run;
+
+import io.tributary.common.job.Scores;
+import io.tributary.common.page.ReportOrigin;
+import io.tributary.common.store.Json;
+import io.tributary.common.tls.CertificateFiles;
+import io.tributary.coordinator.JobSheet;
+import io.tributary.simulation.virtual.SimulationOptions;
+import io.tributary.simulation.virtual.SimulationResult;
+import java.nio.file.Path;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A simulation that has ended.
+ *
+ * @param model the directory of its model
+ * @param test null without a test set, or if the job failed
+ */
+public record RunOutcome(
+    SimulationOptions options,
+    SimulationResult result,
+    @Nullable String siteColumn,
+    Path model,
+    @Nullable OnTest test) {
+  /** How the finished model does on the test set. */
+  public record OnTest(@Nullable Double loss, @Nullable Scores scores) {}
+
+  /** The fields of {@code --output json}, and of a study's {@code result.json}. */
+  public Map<String, Object> fields() {
+    Map<String, Object> json = Json.fields(result);
+    if (siteColumn != null) {
+      json.put("partition", "column:" + siteColumn);
+    }
+    if (test != null) {
+      json.put("testLoss", test.loss());
+      json.put("testScores", test.scores());
+    }
+    return json;
+  }
+
+  /** Writes {@code report.html} into the simulation's directory, and returns it. */
+  public Path writeReport() {
+    Path out = options.out();
+    String how =
+        "%d sites, partition %s, dropout %s, %d threads, data %s; seconds are virtual"
+            .formatted(
+                options.sites(),
+                fields().get("partition"),
+                options.dropout(),
+                options.threadsPerWorker(),
+                options.dataName());
+    return JobSheet.report(
+            out.resolve("coordinator"),
+            out.resolve("certs").resolve(CertificateFiles.ROOT),
+            options.job().name(),
+            ReportOrigin.facts(how),
+            out.resolve("report.html"),
+            true)
+        .get(0);
+  }
+}

@@ -1,0 +1,167 @@
+package io.tributary.simulation.run;
+
+import static java.util.Objects.requireNonNull;
+
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.TableReading;
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.train.ProgramFile;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.usage.Require;
+import io.tributary.simulation.virtual.Partition;
+import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.SourceText;
+import io.tributary.simulation.virtual.TextRecords;
+import io.tributary.training.table.ScaledRows;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
+final class ScenarioData {
+  private final Scenario scenario;
+  private final RunListener listener;
+  private @Nullable Integer sites;
+  private String partition;
+  private @Nullable Integer countedSites; // kept, because counting may read all texts
+
+  ScenarioData(Scenario scenario, RunListener listener) {
+    this.scenario = scenario;
+    this.listener = listener;
+    this.sites = scenario.sites;
+    this.partition = Objects.requireNonNullElse(scenario.partition, "iid");
+  }
+
+  /** The number of sites, once the data is read. */
+  int sites() {
+    return Require.stated(
+        sites, "--sites is missing: say how many, or name a table's --site-column");
+  }
+
+  Partition partition() {
+    return Require.checked(() -> Partition.parse(partition));
+  }
+
+  /** The number of sites of a job on texts. */
+  int siteCount() {
+    if (countedSites == null) {
+      countedSites = textRequest().siteCount();
+    }
+    Require.range("--sites", countedSites, 1, Partition.MAX_SITES);
+    return countedSites;
+  }
+
+  private TextRequest textRequest() {
+    return new TextRequest(
+        scenario.data,
+        () -> scenario.reading.texts(requireNonNull(scenario.data), scenario.text, scenario.label),
+        scenario.text != null || scenario.label != null,
+        scenario.sites,
+        scenario.siteColumn,
+        scenario.partition);
+  }
+
+  private void choosePartition(String standard) {
+    Require.that(
+        scenario.siteColumn == null || partition.equals("iid"),
+        "--site-column says where each row goes: leave out --partition");
+    partition =
+        scenario.siteColumn != null
+            ? "by-file"
+            : Objects.requireNonNullElse(scenario.partition, standard);
+  }
+
+  /** Reads texts that are dealt whole, and takes their natural sites; null for running text. */
+  @Nullable TextRecords texts(JobSpec stated) {
+    TextRecords texts = textRequest().read(stated, listener::warning).orElse(null);
+    Require.that(
+        texts == null || !scenario.reading.excludesTexts(),
+        "--decimal-comma and --resize are not for texts: leave them out");
+    choosePartition(sites == null ? "by-file" : "iid");
+    if (sites == null) {
+      sites = requireNonNull(texts).parts().size();
+    }
+    return texts;
+  }
+
+  /** Reads the job's table, and takes its natural sites; null if a trainer has its own data. */
+  SimulatedData.@Nullable TableRows table() {
+    Require.that(
+        scenario.text == null && scenario.label == null,
+        "--text and --label are for texts, but the job reads a table: leave them out");
+    choosePartition("iid");
+    if (scenario.trainer != null
+        && scenario.data == null
+        && scenario.siteColumn == null
+        && partition.equals("iid")) {
+      return null;
+    }
+    Path data = Require.stated(scenario.data, "the job reads a table: name it by --data FILE");
+    SimulatedData.TableRows rows =
+        new SimulatedData.TableRows(
+            listener.read(scenario.reading.table(data, true)),
+            scenario.siteColumn,
+            scenario.network == null ? null : ProgramFile.of(scenario.network),
+            scenario.kind);
+    if (sites == null && partition.equals("by-file")) {
+      sites = rows.naturalSites().size();
+    }
+    return rows;
+  }
+
+  ScaledRows testRows(Path test, TableConfig model) {
+    Table table = listener.read(scenario.reading.table(test, false));
+    TableReading reading =
+        new TableReading(table, IntStream.range(0, table.rows()), model).understood();
+    reading.problems().forEach(warning -> listener.warning(OneLine.of(warning.toString())));
+    Require.that(reading.usable().length > 0, "--test " + test + " has no row without a gap");
+    return reading
+        .scaled(
+            reading.usable(), TableExamples.scaledHere(model, reading, reading.usable()).features())
+        .assembled(model.inputs() + 1);
+  }
+
+  /** Reads texts that are dealt by paragraphs: each file of the data, or the built-in ones. */
+  SimulatedData runningText() throws IOException {
+    return new SimulatedData.Texts(
+        scenario.data == null ? builtIn().read(partition(), sites()) : files(scenario.data));
+  }
+
+  /** What people call the data. */
+  String name(boolean runningText) {
+    if (scenario.data == null) {
+      return runningText ? builtIn().name() : "the trainer's own";
+    }
+    return fileName(runningText ? scenario.data.toAbsolutePath().normalize() : scenario.data);
+  }
+
+  private BuiltInTexts builtIn() {
+    return Require.stated(
+        scenario.builtIn, "--data is missing: name a file or a directory of texts");
+  }
+
+  private static List<SourceText> files(Path path) throws IOException {
+    List<SourceText> texts = new ArrayList<>();
+    for (Path file : DataFiles.at(path)) {
+      if (Files.size(file) > 0) {
+        String name = file.equals(path) ? fileName(file) : path.relativize(file).toString();
+        texts.add(new SourceText(name, TextDataset.read(file).bytes()));
+      }
+    }
+    return texts;
+  }
+
+  private static String fileName(Path path) {
+    Path name = path.getFileName();
+    return name == null ? path.toString() : name.toString();
+  }
+}

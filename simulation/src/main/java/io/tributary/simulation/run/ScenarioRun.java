@@ -1,0 +1,171 @@
+package io.tributary.simulation.run;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.usage.Require;
+import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.simulation.virtual.Cluster;
+import io.tributary.simulation.virtual.Deal;
+import io.tributary.simulation.virtual.Liars;
+import io.tributary.simulation.virtual.Partition;
+import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.Simulation;
+import io.tributary.simulation.virtual.SimulationOptions;
+import io.tributary.simulation.virtual.SimulationResult;
+import io.tributary.simulation.virtual.SimulationRules;
+import io.tributary.simulation.virtual.TrainerProcesses;
+import io.tributary.training.Evaluation;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** One job in one scenario. Use it for one call. */
+public final class ScenarioRun {
+  private final Scenario scenario;
+  private final Path job;
+  private final RunListener listener;
+  private final ScenarioData data;
+
+  public ScenarioRun(Scenario scenario, Path job, RunListener listener) {
+    this.scenario = scenario;
+    this.job = job;
+    this.listener = listener;
+    this.data = new ScenarioData(scenario, listener);
+  }
+
+  /**
+   * Reads and checks everything, and runs the job to its end.
+   *
+   * @param out holds ledger and model; the run goes on from what is there
+   * @param workers how many sites train at a time; null for as many as fit
+   */
+  public RunOutcome run(Path out, @Nullable Integer workers) throws IOException {
+    JobSpec stated = JobFiles.read(job, data::siteCount);
+    Require.that(
+        !stated.asksStatistics(),
+        "statistics are asked of real sites: `tributary client explain` shows one site's answer");
+    Require.that(
+        (stated.model().initialWeights() == null) == (scenario.initialWeights == null),
+        "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
+    requireOptionsFit(stated.modelConfig());
+    if (stated.modelConfig() instanceof TextModelConfig) {
+      return simulate(out, workers, stated, data.texts(stated));
+    }
+    SimulatedData.TableRows rows = data.table();
+    try (TrainerProcesses processes =
+        scenario.trainer == null ? null : new TrainerProcesses(scenario.trainer, rows)) {
+      return simulate(out, workers, stated, processes == null ? rows : processes);
+    }
+  }
+
+  /** What each site would get of a job's data. */
+  public record Shares(String job, Deal deal) {}
+
+  /** Deals the data, and trains nothing. */
+  public Shares deal() throws IOException {
+    JobSpec stated = JobFiles.read(job, data::siteCount);
+    Require.that(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
+    SimulatedData rows =
+        stated.modelConfig() instanceof TextModelConfig ? data.texts(stated) : data.table();
+    return new Shares(stated.name(), Deal.of(resolve(Path.of(""), 1, rows)));
+  }
+
+  /** Reads the data as running text, for a caller that runs {@link Simulation} itself. */
+  public SimulationOptions onRunningText(Path out, @Nullable Integer workers) throws IOException {
+    return resolve(out, workers, null);
+  }
+
+  private void requireOptionsFit(ModelConfig model) {
+    Require.that(
+        scenario.trainer == null || (model instanceof ExternalConfig && scenario.network == null),
+        "--trainer goes with model.external, and without --network");
+    Require.that(
+        (model instanceof ExternalConfig) == (scenario.network != null || scenario.trainer != null),
+        "a job with model.external needs --network FILE or --trainer COMMAND, and no other job takes them");
+    Require.that(
+        scenario.test == null || model instanceof TableConfig,
+        "--test is for jobs with data.features or data.image: leave it out");
+  }
+
+  private SimulationOptions resolve(
+      Path out, @Nullable Integer workers, @Nullable SimulatedData rows) throws IOException {
+    int sites = data.sites();
+    Partition partition = data.partition();
+    JobSpec fitted =
+        SimulationRules.fit(
+            JobFiles.read(job, () -> sites),
+            sites,
+            scenario.dropout,
+            scenario.seed,
+            scenario.rounds,
+            scenario.cohort,
+            scenario.quorum);
+    return new SimulationOptions(
+        fitted,
+        rows == null ? data.runningText() : rows,
+        data.name(rows == null),
+        sites,
+        partition,
+        scenario.dropout,
+        workers == null ? Workers.standard(fitted, scenario.threads) : workers,
+        scenario.threads,
+        out,
+        Liars.NONE,
+        scenario.masks,
+        scenario.initialWeights,
+        null,
+        false);
+  }
+
+  private RunOutcome simulate(
+      Path out, @Nullable Integer workers, JobSpec stated, @Nullable SimulatedData rows)
+      throws IOException {
+    Require.that(
+        scenario.test == null || stated.model().personal() == null,
+        "--test does not go with model.personal: only the sites have whole models; leave it out");
+    ScaledRows tested =
+        scenario.test == null
+            ? null
+            : data.testRows(scenario.test, (TableConfig) stated.modelConfig());
+    SimulationOptions options = Kinds.with(resolve(out, workers, rows), "test", tested);
+    Optional<Cluster> cluster = scenario.cluster();
+    Require.that(
+        cluster.isEmpty() || workers == null,
+        "a cluster's cores are its workers: leave out --workers");
+    if (cluster.isEmpty()) {
+      Workers.requireRoom(options.job(), options.workers());
+    }
+    SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
+    ModelDirectory model =
+        CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
+    return new RunOutcome(
+        options,
+        result,
+        scenario.siteColumn,
+        model.path(),
+        tested != null && result.isCompleted() ? onTest(stated, result, model, tested) : null);
+  }
+
+  private static RunOutcome.OnTest onTest(
+      JobSpec job, SimulationResult result, ModelDirectory model, ScaledRows rows)
+      throws IOException {
+    if (job.evaluatesOnTest()) {
+      return new RunOutcome.OnTest(result.finalLoss(), result.scores());
+    }
+    try (TableEngine engine =
+        new TableEngine(model.description().table(), model.weights(model.description()))) {
+      Evaluation evaluation = engine.evaluate(rows, done -> {});
+      return new RunOutcome.OnTest(
+          evaluation.meanLoss(), evaluation.answers().scores(job.data(), rows.count()));
+    }
+  }
+}
