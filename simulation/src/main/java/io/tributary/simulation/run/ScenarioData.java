@@ -3,6 +3,8 @@ package io.tributary.simulation.run;
 import static java.util.Objects.requireNonNull;
 
 import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
@@ -94,7 +96,7 @@ final class ScenarioData {
   }
 
   /** Reads the job's table, and takes its natural sites; null if a trainer has its own data. */
-  SimulatedData.@Nullable TableRows table() {
+  SimulatedData.@Nullable TableRows table(JobSpec job) {
     Require.that(
         scenario.text == null && scenario.label == null,
         "--text and --label are for texts, but the job reads a table: leave them out");
@@ -106,9 +108,12 @@ final class ScenarioData {
       return null;
     }
     Path data = Require.stated(scenario.data, "the job reads a table: name it by --data FILE");
+    DataSource source = scenario.reading.table(data, true);
     SimulatedData.TableRows rows =
         new SimulatedData.TableRows(
-            listener.read(scenario.reading.table(data, true)),
+            job.analysis() == null
+                ? listener.read(source)
+                : Table.read(source, DataLimits.standard(), true),
             scenario.siteColumn,
             scenario.network == null ? null : ProgramFile.of(scenario.network),
             scenario.kind);

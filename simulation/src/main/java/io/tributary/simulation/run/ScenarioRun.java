@@ -1,5 +1,6 @@
 package io.tributary.simulation.run;
 
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
@@ -60,7 +61,7 @@ public final class ScenarioRun {
     if (stated.modelConfig() instanceof TextModelConfig) {
       return simulate(out, workers, stated, data.texts(stated));
     }
-    SimulatedData.TableRows rows = data.table();
+    SimulatedData.TableRows rows = data.table(stated);
     try (TrainerProcesses processes =
         scenario.trainer == null ? null : new TrainerProcesses(scenario.trainer, rows)) {
       return simulate(out, workers, stated, processes == null ? rows : processes);
@@ -75,7 +76,7 @@ public final class ScenarioRun {
     JobSpec stated = JobFiles.read(job, data::siteCount);
     Require.that(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
     SimulatedData rows =
-        stated.modelConfig() instanceof TextModelConfig ? data.texts(stated) : data.table();
+        stated.modelConfig() instanceof TextModelConfig ? data.texts(stated) : data.table(stated);
     return new Shares(stated.name(), Deal.of(resolve(Path.of(""), 1, rows)));
   }
 
@@ -85,6 +86,12 @@ public final class ScenarioRun {
   }
 
   private void requireOptionsFit(ModelConfig model) {
+    if (AnalysisState.isOne(model)) {
+      Require.that(
+          scenario.network == null && scenario.trainer == null && scenario.test == null,
+          "an analysis takes no --network, --trainer or --test: leave them out");
+      return;
+    }
     Require.that(
         scenario.trainer == null || (model instanceof ExternalConfig && scenario.network == null),
         "--trainer goes with model.external, and without --network");
