@@ -18,6 +18,7 @@ final class Csv {
         .map(
             row ->
                 row.stream()
+                    .map(value -> value instanceof Sheet.Figure figure ? figure.value() : value)
                     .map(
                         value ->
                             value == null || value instanceof Number

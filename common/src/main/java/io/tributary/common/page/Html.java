@@ -72,7 +72,9 @@ final class Html {
     }
     out.append(
         "<div class="
-            + (rows.size() > LONG_ROWS ? "'rows long'" : "rows")
+            + (rows.get(0).stream().anyMatch(Sheet.Figure.class::isInstance)
+                ? "'rows figures'"
+                : rows.size() > LONG_ROWS ? "'rows long'" : "rows")
             + " tabindex=0 role=region aria-label='"
             + escaped(title)
             + "'><table><thead><tr>");
@@ -83,6 +85,12 @@ final class Html {
       row.forEach(value -> cell(Cell.of(value), "td", out));
     }
     return out + "</table></div></section>";
+  }
+
+  static String prose(String title, Look look, List<String> paragraphs) {
+    StringBuilder out = new StringBuilder("<section><h2>" + escaped(title) + "</h2>");
+    paragraphs.forEach(paragraph -> cell(Cell.of(paragraph, look), "p", out));
+    return out + "</section>";
   }
 
   static String text(String title, String text) {

@@ -2,9 +2,7 @@ package io.tributary.common.page;
 
 import static io.tributary.common.page.Sheet.oneLine;
 
-import io.tributary.common.page.Sheet.Bars;
 import io.tributary.common.page.Sheet.Cell;
-import io.tributary.common.page.Sheet.Chart;
 import io.tributary.common.page.Sheet.Head;
 import io.tributary.common.page.Sheet.Section;
 import java.util.List;
@@ -19,7 +17,7 @@ final class Markdown {
 
   static String page(List<Section> sections) {
     return sections.stream()
-        .filter(section -> !(section instanceof Chart || section instanceof Bars))
+        .filter(section -> !(section instanceof Sheet.Drawing))
         .map(
             section ->
                 (section instanceof Head ? "# " : "## ")
@@ -49,6 +47,10 @@ final class Markdown {
         + "| --- ".repeat(heads.size())
         + "|\n"
         + rows.stream().map(line).collect(Collectors.joining());
+  }
+
+  static String prose(List<String> paragraphs) {
+    return paragraphs.stream().map(Markdown::plain).collect(Collectors.joining("\n\n", "", "\n"));
   }
 
   static String text(String text) {

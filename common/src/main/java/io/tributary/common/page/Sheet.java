@@ -1,6 +1,5 @@
 package io.tributary.common.page;
 
-
 import io.tributary.common.config.OneLine;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -26,6 +25,11 @@ public record Sheet(List<Section> sections) {
 
     /** What stands below its heading; empty if it has no form in Markdown. */
     String markdown();
+
+    /** The same for a terminal. */
+    default String terminal() {
+      return "";
+    }
   }
 
   /** How a text looks; the text itself must say as much. */
@@ -98,6 +102,11 @@ public record Sheet(List<Section> sections) {
     public String markdown() {
       return Markdown.facts(facts);
     }
+
+    @Override
+    public String terminal() {
+      return Terminal.facts(facts);
+    }
   }
 
   /** Rows of values or {@link Cell}s; the last column may be long. */
@@ -114,9 +123,48 @@ public record Sheet(List<Section> sections) {
       return Markdown.table(heads, rows);
     }
 
+    @Override
+    public String terminal() {
+      return Terminal.table(heads, rows);
+    }
+
     /** Numbers keep all their digits; a text never begins as a spreadsheet's formula does. */
     public String csv() {
       return Csv.table(heads, rows);
+    }
+  }
+
+  /** A number in a table: people see the text, and CSV has the value with all its digits. */
+  public record Figure(Number value, String text) {
+    @Override
+    public String toString() {
+      return text;
+    }
+  }
+
+  /** Paragraphs. */
+  public record Prose(String title, Look look, List<String> paragraphs) implements Section {
+    @Override
+    public String html() {
+      return Html.prose(title, look, paragraphs);
+    }
+
+    @Override
+    public String markdown() {
+      return Markdown.prose(paragraphs);
+    }
+
+    @Override
+    public String terminal() {
+      return Terminal.prose(paragraphs);
+    }
+  }
+
+  /** A section that only HTML shows. Its numbers belong into a table too. */
+  public sealed interface Drawing extends Section permits Chart, Bars, ForestPlot, ProbabilityPlot {
+    @Override
+    default String markdown() {
+      return "";
     }
   }
 
@@ -139,12 +187,9 @@ public record Sheet(List<Section> sections) {
   /** The values of one line. */
   public record Series(String name, List<Point> points) {}
 
-  /**
-   * Up to {@link #MOST_LINES} lines by round, before thin ones. The numbers belong into a table
-   * too.
-   */
+  /** Up to {@link #MOST_LINES} lines by round, before thin ones. */
   public record Chart(String title, boolean fromZero, List<Series> lines, List<Series> thin)
-      implements Section {
+      implements Drawing {
     /** As many as the style sheet can tell apart. */
     public static final int MOST_LINES = 6;
 
@@ -152,24 +197,14 @@ public record Sheet(List<Section> sections) {
     public String html() {
       return Svg.chart(title, fromZero, lines, thin);
     }
-
-    @Override
-    public String markdown() {
-      return "";
-    }
   }
 
   /** A bar for each row of a table, stacked from its numbers; the first column names the row. */
-  public record Bars(String title, Table table) implements Section {
+  public record Bars(String title, Table table) implements Drawing {
 
     @Override
     public String html() {
       return Svg.bars(title, table);
-    }
-
-    @Override
-    public String markdown() {
-      return "";
     }
   }
 
@@ -227,6 +262,11 @@ public record Sheet(List<Section> sections) {
   /** One file of HTML that needs no other, and runs no script. */
   public String html() {
     return Html.page(sections);
+  }
+
+  /** Facts, tables and prose as plain text. */
+  public String terminal() {
+    return Terminal.page(sections);
   }
 
   /** All but the charts. */

@@ -16,8 +16,7 @@ import java.util.function.IntUnaryOperator;
 /** Draws the charts of a sheet, each as a section of HTML. */
 final class Svg {
 
-  private static final List<String> STYLES =
-      List.of("main", "second", "third", "fourth", "fifth", "sixth");
+  static final List<String> STYLES = List.of("main", "second", "third", "fourth", "fifth", "sixth");
   private static final int LEFT = 46;
   private static final int RIGHT = 284;
   private static final int TOP = 8;
@@ -90,13 +89,7 @@ final class Svg {
     for (int i = 0; i < lines.size(); i++) {
       String style = STYLES.get(i);
       path(lines.get(i), style, x, y, out);
-      legend.append(
-          "<span class="
-              + style
-              + ">"
-              + (i % 2 == 0 ? "&#8212; " : "- - ")
-              + escaped(lines.get(i).name())
-              + "</span> ");
+      legend.append(key(i, lines.get(i).name()));
     }
     return out
         + "</svg><p class=legend>"
@@ -139,7 +132,7 @@ final class Svg {
   }
 
   /** 1, 2 or 5 times a power of ten, of which a range has at most five. */
-  private static double step(double range) {
+  static double step(double range) {
     double power = Math.pow(10, Math.floor(Math.log10(range / 5)));
     return power
         * (range <= 5 * power ? 1 : range <= 10 * power ? 2 : range <= 25 * power ? 5 : 10);
@@ -197,5 +190,34 @@ final class Svg {
   /** Neighbours differ in hue by the golden angle, and in lightness. */
   private static String colour(int part) {
     return "hsl(%s 60%% %s%%)".formatted((70 + part * 137) % 360, 36 + part % 3 * 15);
+  }
+
+  /** The entry of a line in a legend. */
+  static String key(int line, String name) {
+    return "<span class="
+        + STYLES.get(line)
+        + ">"
+        + (line % 2 == 0 ? "&#8212; " : "- - ")
+        + escaped(name)
+        + "</span> ";
+  }
+
+  static String text(double x, double y, String anchor, String text) {
+    return format("<text text-anchor=%s x=%.1f y=%.1f>%s</text>", anchor, x, y, escaped(text));
+  }
+
+  static String line(String style, double x, double y, double toX, double toY) {
+    return format("<path class='%s' d='M%.1f %.1fL%.1f %.1f'/>", style, x, y, toX, toY);
+  }
+
+  /** A section with one plot; the content and the legend are HTML. */
+  static String plot(String title, int width, int height, CharSequence content, String legend) {
+    return format(
+        "<section class=plot><h2>%s</h2><svg width=%d viewBox='0 0 %2$d %d' role=img aria-label='%1$s'>%s</svg><p class=legend>%s</p></section>",
+        escaped(title), width, height, content, legend);
+  }
+
+  static String format(String pattern, Object... values) {
+    return String.format(Locale.ROOT, pattern, values);
   }
 }

@@ -1,0 +1,78 @@
+package io.tributary.common.analysis.report;
+
+import static io.tributary.common.page.Sheet.row;
+
+import io.tributary.common.analysis.result.ChiSquaredTest;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Figure;
+import io.tributary.common.page.Sheet.Section;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Numbers as statisticians print them. */
+final class Figures {
+  private static final double LEAST_P = 2e-16;
+  private static final int MOST_DIGITS = 15;
+
+  private Figures() {}
+
+  /** At least four significant digits; NA for null. */
+  static Figure figure(@Nullable Double value) {
+    return new Figure(value, value == null ? "NA" : digits(value, 4));
+  }
+
+  /** With as many digits as it takes to show two of a distance, such as an interval's width. */
+  static Figure figure(double value, double distance) {
+    double needed = Math.floor(Math.log10(Math.abs(value))) - Math.floor(Math.log10(distance)) + 2;
+    return new Figure(
+        value,
+        digits(
+            value, Double.isFinite(needed) ? (int) Math.max(4, Math.min(MOST_DIGITS, needed)) : 4));
+  }
+
+  static Figure p(double p) {
+    return new Figure(p, p < LEAST_P ? "<2e-16" : digits(p, 3));
+  }
+
+  /** A value of the data or of the job, without trailing zeros. */
+  static Figure exact(double value) {
+    return new Figure(
+        value, new BigDecimal(value, new MathContext(12)).stripTrailingZeros().toPlainString());
+  }
+
+  static String percent(double share) {
+    return exact(100 * share) + "%";
+  }
+
+  private static String digits(double value, int digits) {
+    if (Double.isInfinite(value)) {
+      return value > 0 ? "Inf" : "-Inf";
+    }
+    boolean whole = Math.abs(value) >= Math.pow(10, digits - 1) && Math.abs(value) < 1e12;
+    return String.format(Locale.ROOT, whole ? "%.0f" : "%." + digits + "g", value);
+  }
+
+  /** One table of the tests; none without any. */
+  static List<Section> tests(List<ChiSquaredTest> tests) {
+    return tests.isEmpty()
+        ? List.of()
+        : List.of(
+            new Sheet.Table(
+                "Tests",
+                List.of("test", "chi-squared", "df", "p"),
+                tests.stream()
+                    .map(test -> row(test.name(), figure(test.statistic()), test.df(), p(test.p())))
+                    .toList()));
+  }
+
+  static String pairs(Map<String, ?> values) {
+    return values.entrySet().stream()
+        .map(each -> each.getKey() + " = " + each.getValue())
+        .collect(Collectors.joining(", "));
+  }
+}

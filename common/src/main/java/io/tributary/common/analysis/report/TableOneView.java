@@ -1,0 +1,190 @@
+package io.tributary.common.analysis.report;
+
+import static io.tributary.common.analysis.report.Figures.figure;
+import static io.tributary.common.page.Sheet.row;
+
+import io.tributary.common.analysis.result.TableOne;
+import io.tributary.common.analysis.result.TableOne.Part;
+import io.tributary.common.analysis.result.TableOne.Quantile;
+import io.tributary.common.analysis.result.TableOne.Summary;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Figure;
+import io.tributary.common.page.Sheet.Section;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Table 1 as journals print it, and the same with one number in each row. */
+record TableOneView(TableOne found) implements FindingsView {
+  private static final String WITHHELD = "withheld";
+
+  @Override
+  public String title() {
+    return "Descriptive statistics";
+  }
+
+  @Override
+  public Map<String, Cell> facts() {
+    return Sheet.facts(
+        "percentages",
+        "of the rows with a value",
+        "a..b",
+        hasRanges() ? "the quartile lies in this range" : null);
+  }
+
+  private boolean hasRanges() {
+    return parts()
+        .flatMap(part -> part.columns().stream())
+        .flatMap(
+            column -> Stream.of(column.lowerQuartile(), column.median(), column.upperQuartile()))
+        .anyMatch(quartile -> quartile != null && quartile.least() < quartile.most());
+  }
+
+  private Stream<Part> parts() {
+    return Stream.concat(Stream.of(found.all()), found.sites().stream());
+  }
+
+  @Override
+  public List<Section> sections() {
+    List<List<Object>> rows = new ArrayList<>();
+    rows.add(line("n", parts().map(part -> new Figure(part.rows(), Long.toString(part.rows())))));
+    for (int column = 0; column < found.all().columns().size(); column++) {
+      rows.addAll(lines(column));
+    }
+    return List.of(
+        new Sheet.Table(
+            "Table 1",
+            Stream.concat(Stream.of("characteristic"), parts().map(Part::name)).toList(),
+            rows));
+  }
+
+  private List<List<Object>> lines(int column) {
+    List<Summary> cells = parts().map(part -> part.columns().get(column)).toList();
+    Summary all = cells.get(0);
+    List<List<Object>> lines = new ArrayList<>();
+    if (all.levels().isEmpty()) {
+      lines.add(line(all.name() + ", mean (SD)", cells.stream().map(TableOneView::mean)));
+      lines.add(line(all.name() + ", median [Q1, Q3]", cells.stream().map(TableOneView::median)));
+    }
+    IntStream.range(0, all.levels().size())
+        .forEach(
+            level ->
+                lines.add(
+                    line(
+                        all.name() + "=" + all.levels().get(level).value() + ", n (%)",
+                        cells.stream().map(cell -> count(cell, level)))));
+    if (all.missing() > 0) {
+      lines.add(line(all.name() + ", missing", cells.stream().map(Summary::missing)));
+    }
+    return lines;
+  }
+
+  private static List<Object> line(String name, Stream<?> cells) {
+    return Stream.<Object>concat(Stream.of(name), cells).toList();
+  }
+
+  private static String absent(Summary of) {
+    return of.count() == 0 ? "NA" : WITHHELD;
+  }
+
+  private static String mean(Summary of) {
+    Double mean = of.mean();
+    return mean == null
+        ? absent(of)
+        : figure(mean, Objects.requireNonNullElse(of.standardDeviation(), 0.0))
+            + " ("
+            + figure(of.standardDeviation())
+            + ")";
+  }
+
+  private static String median(Summary of) {
+    return of.median() == null
+        ? absent(of)
+        : "%s [%s, %s]"
+            .formatted(
+                quartile(of.median()), quartile(of.lowerQuartile()), quartile(of.upperQuartile()));
+  }
+
+  private static String quartile(@Nullable Quantile of) {
+    if (of == null) {
+      return WITHHELD;
+    }
+    return Figures.exact(of.least())
+        + (of.least() < of.most() ? ".." + Figures.exact(of.most()) : "");
+  }
+
+  private static String count(Summary of, int level) {
+    Long count = of.levels().get(level).count();
+    return count == null || of.count() == 0
+        ? absent(of)
+        : String.format(Locale.ROOT, "%d (%.1f)", count, 100.0 * count / of.count());
+  }
+
+  @Override
+  public List<Section> appendix() {
+    List<List<Object>> rows = new ArrayList<>();
+    for (Part part : parts().toList()) {
+      for (Summary column : part.columns()) {
+        numbers(column)
+            .forEach(
+                (statistic, value) ->
+                    rows.add(
+                        row(
+                            part.name(),
+                            column.name(),
+                            statistic,
+                            new Figure(
+                                value,
+                                value == null
+                                    ? absent(column)
+                                    : Figures.exact(value.doubleValue()).text()))));
+      }
+    }
+    return List.of(
+        new Sheet.Table("Table 1 values", List.of("site", "column", "statistic", "value"), rows));
+  }
+
+  private static Map<String, @Nullable Number> numbers(Summary of) {
+    Map<String, @Nullable Number> numbers = new LinkedHashMap<>();
+    numbers.put("n", of.count());
+    numbers.put("missing", of.missing());
+    of.levels().forEach(level -> numbers.put("n of " + level.value(), level.count()));
+    if (of.levels().isEmpty()) {
+      numbers.put("mean", of.mean());
+      numbers.put("SD", of.standardDeviation());
+      put(numbers, "Q1", of.lowerQuartile());
+      put(numbers, "median", of.median());
+      put(numbers, "Q3", of.upperQuartile());
+    }
+    return numbers;
+  }
+
+  private static void put(
+      Map<String, @Nullable Number> numbers, String name, @Nullable Quantile of) {
+    if (of != null && of.least() < of.most()) {
+      numbers.put(name + " at least", of.least());
+      numbers.put(name + " at most", of.most());
+    } else {
+      numbers.put(name, of == null ? null : of.least());
+    }
+  }
+
+  @Override
+  public String methods() {
+    return "We describe continuous variables by mean, standard deviation, median and quartiles, and categorical variables by counts and percentages of the records with a value."
+        + (hasRanges()
+            ? " Where the sites' counts do not determine a quartile, we give a range that contains it."
+            : "")
+        + (found.leastCell() > 1
+            ? " Figures that could disclose a group of fewer than %s records were withheld; none was altered."
+                .formatted(found.leastCell())
+            : "");
+  }
+}
