@@ -41,6 +41,7 @@ public final class UnresolvedJob {
   private static final long DEADLINE_MILLIS = 4 * 3_600_000L;
 
   private static final long STALL_MILLIS = 600_000;
+  private static final int STEPS = 10;
 
   private final ObjectNode keys;
   private final String source;
@@ -158,6 +159,9 @@ public final class UnresolvedJob {
     if (tuning.get("kind").asText().equals("lora")) {
       fill(tuning, "rank", 8);
       fill(tuning, "targets", TuningRules.BLOCK_LAYERS);
+      if (job.path("privacy").path("protect").asText().equals("record")) {
+        fillPrivate(job, tuning, pretrained.head().languageModel());
+      }
     }
     ConfigReader.readJson(ConfigReader.toCanonicalJson(pretrained), ObjectNode.class, source)
         .properties()
@@ -184,8 +188,19 @@ public final class UnresolvedJob {
         });
     fill(local, "batch-size", classifies ? 16 : 4);
     if (!local.hasNonNull("epochs")) {
-      fill(local, "steps", 10);
+      fill(local, "steps", STEPS);
     }
+  }
+
+  private void fillPrivate(ObjectNode job, ObjectNode tuning, boolean languageModel) {
+    ObjectNode local = group(job, "local");
+    double steps = job.path("rounds").asDouble() * local.path("steps").asInt(STEPS);
+    fill(tuning, "freeze-a", true);
+    fill(local, "batch-size", DpSgdDefaults.batchSize(languageModel));
+    fill(
+        local,
+        "learning-rate",
+        DpSgdDefaults.learningRate(languageModel, tuning.get("freeze-a").asBoolean(), steps));
   }
 
   /** All sites are asked, and a majority is enough. */
