@@ -3,6 +3,7 @@ package io.tributary.training.export;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
+import io.tributary.training.chat.ChatExport;
 import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.torch.TorchExport;
 import java.io.IOException;
@@ -21,6 +22,7 @@ final class ArchitectureDirectory {
     TransformerConfig config = plan.config();
     BaseSource base = BaseSource.of(config.base());
     Map<String, byte[]> files = base.smallFiles();
+    ChatExport.restate(config, files);
     ObjectNode padding = Json.MAPPER.createObjectNode();
     files.remove("config.json");
     if (!config.head().languageModel()) {
