@@ -8,6 +8,10 @@ import static io.tributary.client.SummedSites.site;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableColumns;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.Regression;
@@ -19,10 +23,13 @@ import io.tributary.common.masks.SummedValues;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -184,5 +191,27 @@ class AnalysisRulesTest {
                     "{name: j, analysis: {%s, %s}, %s}"
                         .formatted(LOGISTIC, Objects.toString(more, ""), rest)))
         .hasMessageContaining(why);
+  }
+
+  @Test
+  void aSitesOwnUnitsWordsAndMissingValuesHoldWithAllDigits(@TempDir Path directory)
+      throws IOException {
+    Path file =
+        Files.writeString(directory.resolve("t.csv"), "mg;ill\n123456789,25;0\n<5;1\n-99;1\n");
+    String site =
+        "{path: '%s', labels: {'0': '1', '1': '0'}, columns: {dose: {name: mg, factor: 2, gaps: [-99], values: {'<5': 2}}}}"
+            .formatted(file);
+    Table table =
+        Table.read(
+            ConfigReader.readYamlText(
+                site.getBytes(StandardCharsets.UTF_8), DataSource.class, "data"),
+            DataLimits.standard());
+    assertThat(
+            new TableColumns(
+                    table,
+                    null,
+                    job("method: logistic, outcome: ill, covariates: [dose]").analysis())
+                .values())
+        .containsExactly(new double[] {246_913_578.5, 4, Double.NaN}, new double[] {1, 0, 0});
   }
 }

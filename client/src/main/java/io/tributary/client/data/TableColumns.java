@@ -24,11 +24,23 @@ public final class TableColumns {
     reading =
         new TableReading(
             exact,
-            IntStream.of(rows),
-            rules.variables().stream().map(AnalysisRules.Variable::feature).toList());
+            rows,
+            rules.variables().stream().map(AnalysisRules.Variable::feature).toList(),
+            isLabel(exact, rules.outcome()));
     repeatsPersons =
         exact.source().person() != null
             && Table.ofPersons(exact.source(), DataLimits.standard()).rows() < exact.rows();
+  }
+
+  /**
+   * The site's {@code data.labels} hold for an outcome, unless its {@code data.label} is another
+   * column.
+   */
+  private static boolean isLabel(Table table, AnalysisRules.Variable outcome) {
+    return outcome != null
+        && outcome.values() != null
+        && table.indexOf(table.entries().of(outcome.name(), true).name())
+            == table.indexOf(table.entries().of(outcome.name(), false).name());
   }
 
   /** What a coordinator may hear of it. */

@@ -419,9 +419,15 @@ public final class TableReading {
     this(table, rows, features, label == null ? null : label.column(), label != null, null);
   }
 
-  /** Looks at some rows as an analysis reads them, which has no label. */
-  TableReading(Table table, IntStream rows, List<Feature> columns) {
-    this(table, rows, columns, null, true, null);
+  /** Looks at some rows as an analysis reads them; the last column may be read as a label. */
+  TableReading(Table table, int[] rows, List<Feature> columns, boolean endsWithLabel) {
+    this(
+        table,
+        IntStream.of(rows),
+        columns.subList(0, columns.size() - (endsWithLabel ? 1 : 0)),
+        endsWithLabel ? columns.get(columns.size() - 1) : null,
+        true,
+        null);
   }
 
   /** Looks at some rows, or pictures, as a model reads them. */

@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 final class FrozenSites {
   private final JobSpec job;
   private List<String> sites = List.of();
+  private int gatherings;
 
   FrozenSites(JobSpec job) {
     this.job = job;
@@ -88,6 +89,13 @@ final class FrozenSites {
                             .collect(Collectors.joining(", ")),
                         first.site(),
                         first.reason()));
+  }
+
+  /** Whether round 0 is repeated for a site that left during it, as any other round would be. */
+  boolean asksAgain(RoundRecord.HeldOut answers, long waitedMillis) {
+    return failure(answers).isEmpty()
+        && waitedMillis < job.round().startWaitMillis()
+        && ++gatherings < job.round().maxAttempts();
   }
 
   /** Why round 0 is paused. */

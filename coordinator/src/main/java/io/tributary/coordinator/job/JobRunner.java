@@ -593,6 +593,8 @@ public final class JobRunner {
       nextRound();
     } else if (halt.isPresent()) {
       haltWhenIdle();
+    } else if (frozen.asksAgain(answers, context.now() - startedMillis)) {
+      evaluateInitial(initial);
     } else {
       frozen
           .failure(answers)

@@ -1,0 +1,147 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.client.AgentOptions;
+import io.tributary.client.ClientAgent;
+import io.tributary.client.SiteConfig;
+import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.CrashMoment;
+import io.tributary.common.store.CrashPoint;
+import io.tributary.coordinator.job.JobSummary;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Analyses over TLS, beside their simulation. */
+@Timeout(300)
+@Tag("slow")
+class DeployedAnalysisTest extends ExampleFederation {
+  private static final String JOB =
+      """
+      name: odds
+      analysis: {method: logistic, outcome: ill, covariates: [age, stamp, {name: arm, values: [x, y, z]}]}
+      round: {cohort: 3, rejoin-grace-millis: 100, max-attempts: 1}
+      privacy: {masked: true}
+      """;
+
+  @BeforeEach
+  void threeSites() throws IOException {
+    federate("patients");
+    List<String> rows =
+        Files.readAllLines(
+            Files.copy(
+                Path.of("../client/src/test/resources/analyses/rows.csv"),
+                directory.resolve("rows.csv")));
+    for (String site : List.of("a", "b", "c")) {
+      run(0, "certs issue --dir ~pki --site " + site);
+      Files.writeString(
+          directory.resolve(site + ".yaml"),
+          Files.readString(directory.resolve("north.yaml")).replace("north", site));
+      Files.write(
+          directory.resolve(site + ".csv"),
+          rows.stream().filter(row -> row.matches("(site|" + site + "),.*")).toList());
+    }
+    Files.writeString(directory.resolve("job.yaml"), JOB);
+  }
+
+  private JobSummary outcome(String job) throws Exception {
+    return coordinator.run(JobSpec.fromYaml(job)).get();
+  }
+
+  private String shownWhenHalted() throws Exception {
+    String shown;
+    do {
+      shown = run(0, "job show odds --config ~coordinator.yaml");
+    } while (!shown.contains("paused") && !shown.contains("failed"));
+    return shown;
+  }
+
+  @Test
+  void aSiteThatLeavesOrChangesItsRowsPausesTheJobWhichThenEndsAsItsSimulation() throws Exception {
+    start("a", "b");
+    change("c.yaml", "port: \\d+", "port: " + coordinator.port());
+    CountDownLatch states = new CountDownLatch(4);
+    CrashPoint inRoundThree =
+        moment -> {
+          if (moment == CrashMoment.MODEL_RECEIVED) {
+            states.countDown();
+          }
+          if (states.getCount() == 0) {
+            throw new IllegalStateException("killed");
+          }
+        };
+    try (ClientAgent mortal =
+        ClientAgent.open(
+            SiteConfig.read(directory.resolve("c.yaml")),
+            Kinds.with(AgentOptions.standard(), "crash", inRoundThree))) {
+      run(0, "job submit --config ~coordinator.yaml --job ~job.yaml");
+      mortal.start();
+      states.await();
+    }
+    assertThat(shownWhenHalted())
+        .contains("paused", "round 3 of the analysis needs all its 3 sites (c: ");
+
+    String table = Files.readString(directory.resolve("c.csv"));
+    change("c.csv", "c,.*\\R\\z", "");
+    start("c");
+    run(0, "job resume odds --config ~coordinator.yaml");
+    assertThat(shownWhenHalted()).contains("paused", "rows have changed");
+
+    closeAll();
+    Files.writeString(directory.resolve("c.csv"), table);
+    serve();
+    start("a", "b", "c", "north");
+    run(0, "job resume odds --config ~coordinator.yaml");
+    JobSummary summary = coordinator.jobs().ended("odds").get();
+    assertThat(summary.outcome()).isEqualTo("completed");
+    assertThat(
+            json("simulate --job ~job.yaml --data ~rows.csv --site-column site --dropout 0.3")
+                .toString())
+        .contains(summary.modelDigest());
+    assertThat(
+            AnalysisState.in(new ModelDirectory(finished.get("c").take()))
+                .flatMap(AnalysisState::result)
+                .orElseThrow()
+                .sites())
+        .containsExactly("a", "b", "c");
+
+    assertThat(
+            outcome(
+                    JOB.replace("odds", "fewer")
+                        .replace("cohort: 3", "cohort: 2")
+                        .replace("true", "false")
+                        .replace("method", "sites: [a, b], method"))
+                .reason())
+        .contains("policy.repeat-masked");
+  }
+
+  @Test
+  void aBrokenRuleIsShownBeforehandAndFailsTheJobBeforeAnySumLeaves() throws Exception {
+    change("b.yaml", "home: ", "policy: {least-cell: 45}\nhome: ");
+    assertThat(run(0, "client explain --config ~a.yaml --job ~job.yaml"))
+        .contains(
+            "information matrix",
+            "at most 40 rounds",
+            "holds: each category",
+            "no differential privacy");
+    assertThat(run(3, "client explain --config ~b.yaml --job ~job.yaml"))
+        .contains("BROKEN", "arm=x");
+    assertThat(run(3, "client data --config ~b.yaml --job ~job.yaml")).contains("BROKEN", "arm=x");
+    start("a", "b", "c");
+    JobSummary summary = outcome(JOB);
+    assertThat(summary.reason()).contains("refused by b", "at least 45 rows").doesNotContain("arm");
+    assertThat(summary.rounds()).isZero();
+    assertThat(run(3, "job check --config ~coordinator.yaml --job ~job.yaml"))
+        .contains("at least 45 rows");
+  }
+}
