@@ -85,6 +85,9 @@ record TunedDirectory(
     String numbers = type == WeightType.F32 ? "float32" : "float16";
     model.put("dtype", numbers).put("torch_dtype", numbers);
     model.remove("auto_map");
+    if (asAdapter) {
+      nameTokenizer(model.path("tokenizer_class").asText(base.family().tokenizerClass()), files);
+    }
     if (config.head().languageModel()) {
       if (!tensors.headless()) {
         model.remove(LABEL_KEYS).put("tie_word_embeddings", config.head().tied());
@@ -181,5 +184,14 @@ record TunedDirectory(
     keys.put("modules_to_save", config.head().languageModel() ? null : tensors.modulesToSave());
     keys.put("target_modules", tensors.targetModules());
     return keys;
+  }
+
+  /** An adapter has no config.json, from which the class and its special tokens would follow. */
+  private static void nameTokenizer(String usual, Map<String, byte[]> files) throws IOException {
+    ObjectNode settings = keys(files, TOKENIZER_CONFIG);
+    if (!settings.hasNonNull("tokenizer_class")) {
+      settings.put("tokenizer_class", usual);
+      files.put(TOKENIZER_CONFIG, settings.toPrettyString().getBytes(StandardCharsets.UTF_8));
+    }
   }
 }

@@ -70,6 +70,11 @@ public final class Checkpoint implements AutoCloseable {
           };
     }
 
+    /** The class of tokenizer that transformers takes where the files state none. */
+    public String tokenizerClass() {
+      return (this == QWEN3 ? QWEN2 : this).className + "Tokenizer";
+    }
+
     /** The name of a checkpoint's tensor in that class. */
     public String inClass(String tensor) {
       String name = tensor.replaceFirst("\\.gamma$", ".weight").replaceFirst("\\.beta$", ".bias");

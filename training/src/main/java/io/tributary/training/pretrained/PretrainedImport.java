@@ -103,7 +103,7 @@ public final class PretrainedImport {
       if (!kind.variant().equals(BaseVariant.PLAIN)) {
         throw config.refused(
             kind.variant().headWidth() == null ? "model_type" : "head_dim",
-            "only a base model has this checkpoint's blocks: use model.from, or CheckpointImport");
+            "only a base model has this checkpoint's blocks: use model.from, or `tributary model import`");
       }
       Optional<ClassifierFiles> classifier =
           options.head() == null ? ClassifierFiles.in(from) : Optional.empty();
