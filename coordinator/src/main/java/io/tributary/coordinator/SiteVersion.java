@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
 import java.util.List;
@@ -47,7 +48,10 @@ record SiteVersion(List<String> capabilities) {
 
   private static boolean needsPeft(ModelSpec model) {
     return (model.tuning() != null && model.tuning().freezesA())
-        || (model.base() != null && model.base().architecture() != null);
+        || (model.base() != null
+            && (model.base().architecture() != null
+                || model.base().variant() != null
+                || model.textConfig().head().kind() == HeadRules.Kind.MASKED_LM));
   }
 
   /** The stored bytes, whose digest the log names, wherever the site can read them. */

@@ -31,8 +31,8 @@ public record Caller(
   public static final String BASE_MODELS = "base-models/1";
 
   /**
-   * The same for a job with {@code freeze-a}, or with an architecture that only transformers
-   * computes.
+   * The same for a job with {@code freeze-a}, or with a base model that has a variant, a masked-LM
+   * head or an architecture that only transformers computes.
    */
   public static final String PEFT = "peft/1";
 
