@@ -1,0 +1,39 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  verify:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    # .ci/run installs Debian's packages, as root. The init process reaps what the kill tests leave.
+    container:
+      image: debian:12
+      options: --init --shm-size=1g
+    env:
+      LANG: C.UTF-8
+    steps:
+      - name: Install the tools
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends \
+            bzip2 ca-certificates curl git maven npm openjdk-17-jdk procps python3 unzip
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4.2.2
+        with:
+          fetch-depth: 0 # tests build the old releases from their commits
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2.0.5
+        with:
+          init-shell: none
+      - run: .ci/run
