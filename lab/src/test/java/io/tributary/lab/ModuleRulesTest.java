@@ -4,15 +4,20 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -139,5 +144,64 @@ class ModuleRulesTest {
   @Test
   void packagesHaveNoCycles() {
     SlicesRuleDefinition.slices().matching(ROOT + "(**)").should().beFreeOfCycles().check(classes);
+  }
+
+  @Test
+  void onlyExperimentsAndCommandsKnowTheAttacks() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(
+            ROOT + "simulation.attack..",
+            ROOT + "simulation.experiment..",
+            ROOT + "cli..",
+            ROOT + "lab..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(ROOT + "simulation.attack..")
+        .check(classes);
+  }
+
+  @Test
+  void attacksReachOnlySimulatedFederations() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(ROOT + "simulation.attack..", ROOT + "simulation.experiment..")
+        .should()
+        .dependOnClassesThat(
+            resideInAnyPackage(
+                    "io.netty..",
+                    "java.net.http..",
+                    "javax.net..",
+                    ROOT + "simulation",
+                    ROOT + "client.join")
+                .or(
+                    nameMatching(
+                        ".*(Socket|WireClient|WireServer|AdminClient|ClientAgent|CoordinatorServer).*")))
+        .check(classes);
+  }
+
+  @Test
+  void librariesKnowNoCommandLine() {
+    SHIPPED.keySet().stream()
+        .filter(module -> !module.equals("cli"))
+        .forEach(module -> forbid(module, "picocli.."));
+  }
+
+  @Test
+  void noNewPublicSignatureExposesAnInternalType() throws IOException {
+    Set<String> exposed =
+        ExposedTypes.in(classes, Files.readAllLines(Path.of("../bom/public-packages")));
+    Files.readAllLines(Path.of("../bom/exposed-before-checks")).forEach(exposed::remove);
+    assertThat(exposed)
+        .as("hide the member, or add the type to bom/public-packages and docs/reference/api.md")
+        .isEmpty();
+  }
+
+  @Test
+  void anInternalTypeIsFoundAlsoAsATypeArgument() {
+    assertThat(ExposedTypes.in(classes, List.of("coordinator coordinator.Jobs")))
+        .contains(
+            "coordinator.Jobs.list() coordinator.JobView",
+            "coordinator.Jobs.submit(JobSpec) common.job.JobSpec");
   }
 }
