@@ -213,7 +213,7 @@ class LedgerAgreementTest {
   @Test
   void anotherWeightInTheRowsIsFound() {
     weightInRow = 99;
-    disagreement(agreement(), 1).hasMessageContaining("the folded updates are not the entry's");
+    disagreement(agreement(), 1).hasMessageContaining("the aggregated updates are not the entry's");
   }
 
   @Test

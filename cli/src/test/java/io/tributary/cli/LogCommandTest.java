@@ -80,7 +80,7 @@ class LogCommandTest {
     assertThat(ran.out())
         .contains("log of run " + SignedJob.RUN_ID + " holds")
         .contains("entries  4 (rounds 0 to 3)")
-        .contains("folded   6 updates")
+        .contains("updates  6 aggregated")
         .contains("head     ")
         .contains("from entry 0 on with certificate ")
         .doesNotContain("ledger");
@@ -103,7 +103,7 @@ class LogCommandTest {
     assertThat(ran.out())
         .contains("round 0: initial weights")
         .contains("round 3, attempt 1")
-        .contains("folded   " + run.pseudonym("north") + "  update ")
+        .contains("counted  " + run.pseudonym("north") + "  update ")
         .contains("weight 100\n", "weight 100, counted as 100 with 0.500 of its length")
         .contains("late     " + run.pseudonym("west") + "  still training at the deadline")
         .doesNotContain("north");

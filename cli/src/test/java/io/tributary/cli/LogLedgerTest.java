@@ -96,7 +96,7 @@ class LogLedgerTest {
     assertThat(ran.out())
         .contains("log of run " + run.runId() + " holds")
         .contains("entries  3 (rounds 0 to 2)")
-        .contains("agrees: models, folded updates and 4 receipts");
+        .contains("agrees: models, aggregated updates and 4 receipts");
     assertThat(run("log", "verify", "--home", home, "--ca", pki.resolve("ca.pem")).exitCode())
         .isZero();
   }

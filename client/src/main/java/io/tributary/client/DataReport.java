@@ -401,7 +401,7 @@ public record DataReport(
     if (job.trainingExamples() != null) {
       line(out, "  %,d training examples, the weight of an update", job.trainingExamples());
       line(out, "  %,d optimizer steps a round", job.stepsPerRound());
-      line(out, "  %,d predictions on the held-out part evaluate a model", job.predictions());
+      line(out, "  %,d predictions on the validation set evaluate a model", job.predictions());
     }
   }
 

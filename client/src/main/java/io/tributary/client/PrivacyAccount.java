@@ -366,7 +366,7 @@ public final class PrivacyAccount {
     lines.add(
         String.format(
             Locale.ROOT,
-            "Each held-out loss of this site has a noise of about %.2f.",
+            "Each validation loss of this site has a noise of about %.2f.",
             PrivateSteps.lossSpread(job, plan.judgeSigma())
                 / PrivateSteps.LOSS_UNITS
                 / terms.split().heldOut().length));

@@ -171,7 +171,7 @@ public record TableReport(
     StringBuilder out = new StringBuilder();
     DataReport.line(out, "Table in %s: %,d rows", path, rows);
     DataReport.listLayouts(out, layouts);
-    DataReport.line(out.append('\n'), "  %-24s %9s  %s", "column", "gaps", "holds");
+    DataReport.line(out.append('\n'), "  %-24s %9s  %s", "column", "missing", "holds");
     for (Column column : columns) {
       StringJoiner holds = new StringJoiner(", ");
       if (column.values() != null) {
@@ -195,7 +195,7 @@ public record TableReport(
     if (trainingRows != null) {
       DataReport.line(
           out.append('\n'),
-          "For job %s: %,d rows to train on, %,d held out",
+          "For job %s: %,d rows to train on, %,d for validation",
           job,
           trainingRows,
           heldOutRows);

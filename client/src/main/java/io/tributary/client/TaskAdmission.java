@@ -285,7 +285,7 @@ final class TaskAdmission {
               DataProblem.Severity.WARNING,
               null,
               null,
-              "%d rows have a gap in %s and are not used; the others are of %d persons"
+              "%d rows have a missing value in %s and are not used; the others are of %d persons"
                   .formatted(
                       records.records().nameless(),
                       site.data().person(),

@@ -203,7 +203,7 @@ public record UpdateExplanation(
       List.of(
           "the rows of a table, and this site's own names of columns and values",
           "the texts, and any part, name or path of them",
-          "pictures, the names of their files, and DICOM tags",
+          "images, the names of their files, and DICOM tags",
           "gradients, optimizer state, activations and single losses",
           "metrics that the job does not declare",
           "the private key and this site's configuration");
@@ -289,7 +289,7 @@ public record UpdateExplanation(
 
   private static List<String> masks(TlsMaterial identity, SitePolicy policy, JobSpec job) {
     if (!job.masksUpdates()) {
-      return List.of("not masked: the coordinator stores this update in the clear");
+      return List.of("no secure aggregation: the coordinator stores this update in the clear");
     }
     List<String> members = job.privacy().members();
     Set<String> trusted =
@@ -302,7 +302,7 @@ public record UpdateExplanation(
     int needed = Members.fewestTrusted(size, job);
     long known = trusted.stream().filter(name -> members == null || members.contains(name)).count();
     return List.of(
-        "masked: the coordinator learns only the sum of at least %d updates (not reviewed yet)"
+        "secure aggregation: the coordinator learns only the sum of at least %d updates (not reviewed yet)"
             .formatted(job.round().quorum()),
         policy.trustedSites() == null
             ? "masked against a coordinator that follows the rules; not against one that issues"
@@ -464,7 +464,7 @@ public record UpdateExplanation(
     line(out, "  digest of the job    %s\n  digest of its model  %s", jobDigest, modelDigest);
     if (statistics != null) {
       return out
-          + "\nThese numbers, with the sums and squares behind them. They have no noise and no masks:\nepsilon does not cover them. Once sent, each column's answer is repeated, even if the table changes.\n\n"
+          + "\nThese numbers, with the sums and squares behind them. They have no noise and no secure aggregation:\nepsilon does not cover them. Once sent, each column's answer is repeated, even if the table changes.\n\n"
           + statistics.text();
     }
     if (refusal != null) {
@@ -503,13 +503,13 @@ public record UpdateExplanation(
       line(
           out,
           "\n"
-              + "For each evaluation: the sum of the losses of %,d held-out records, with noise,"
+              + "For each evaluation: the sum of the losses of %,d validation records, with noise,"
               + " and that count.",
           evaluationExamples);
     } else {
       String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
       line(out, evaluation, evaluationExamples);
-      line(out, "on held-out data (bytes, tokens, whole texts or rows), and that count.");
+      line(out, "on validation data (bytes, tokens, whole texts or rows), and that count.");
       if (withheld.isEmpty()) {
         line(
             out,

@@ -73,7 +73,8 @@ final class JobCharts {
         new ArrayList<>(
             List.of(
                 new Chart(
-                    (job.protectsRecords() ? "Held-out loss, with noise" : "Held-out loss") + cut,
+                    (job.protectsRecords() ? "Validation loss, with noise" : "Validation loss")
+                        + cut,
                     false,
                     series(LOSS),
                     job.protectsRecords() || bySite.size() > MOST_SITE_LINES
@@ -84,7 +85,7 @@ final class JobCharts {
     if (!line(JobFigures.scoreName(job)).isEmpty()) {
       charts.add(
           new Chart(
-              "Held-out " + JobFigures.scoreName(job) + cut,
+              "Validation " + JobFigures.scoreName(job) + cut,
               false,
               series(JobFigures.scoreName(job)),
               List.of()));

@@ -81,8 +81,8 @@ final class JobFigures {
         "quorum",
         job.round().quorum(),
         job.keep() == JobSpec.Keep.BEST && kept.isPresent()
-            ? "held-out loss of round " + kept.get().round()
-            : "held-out loss",
+            ? "validation loss of round " + kept.get().round()
+            : "validation loss",
         kept.map(record -> record.heldOut().loss()).orElse(null),
         "F1",
         scores.map(Scores::f1).orElse(null),
@@ -161,7 +161,7 @@ final class JobFigures {
         JobMasks.members(ledger, row)
             .map(
                 members ->
-                    "updates are masked, in sums of at least %d; %d of the members %s open a sum. Weights, metrics and evaluations are not masked"
+                    "secure aggregation: updates are masked, in sums of at least %d; %d of the members %s open a sum. Weights, metrics and evaluations are not masked"
                         .formatted(
                             job.round().quorum(),
                             members.threshold(),
@@ -170,7 +170,7 @@ final class JobFigures {
                                 .collect(Collectors.joining(", "))))
             .orElse(
                 job.masksUpdates()
-                    ? "no members yet, or a simulation that leaves the masks out"
+                    ? "no members yet, or a simulation that leaves secure aggregation out"
                     : "none: the coordinator sees each update");
     return facts("privacy", privacy, "masks", masks);
   }

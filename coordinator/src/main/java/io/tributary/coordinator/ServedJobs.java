@@ -169,7 +169,7 @@ final class ServedJobs implements Jobs {
     requireServing();
     if (job.evaluatesOnTest() && ports.test().isEmpty()) {
       throw UserErrorException.usage(
-          "evaluate.on is test, but a coordinator has no data: leave it out and let the sites hold some out, or use `tributary simulate --test FILE`");
+          "evaluate.on is test, but a coordinator has no data: leave it out and let the sites keep a validation set, or use `tributary simulate --test FILE`");
     }
     ImportedModels.of(home).require(job);
     JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());

@@ -89,12 +89,12 @@ class JobSheetTest {
 
   @Test
   void aJobThatRunsShowsItsNewestRoundAndACompletedOneItsBest() {
-    assertThat(head("running", "model 300")).contains("held-out loss of round 300: 1.5");
-    assertThat(head("completed", "model 299")).contains("held-out loss of round 299: 1.25");
+    assertThat(head("running", "model 300")).contains("validation loss of round 300: 1.5");
+    assertThat(head("completed", "model 299")).contains("validation loss of round 299: 1.25");
   }
 
   @Test
   void noOtherRoundStandsInForABestOneThatIsOlderThanTheHistory() {
-    assertThat(head("completed", "model 7")).doesNotContain("held-out loss");
+    assertThat(head("completed", "model 7")).doesNotContain("validation loss");
   }
 }

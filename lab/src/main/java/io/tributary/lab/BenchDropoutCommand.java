@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "dropout",
     description =
-        "Simulate a job under several dropouts and seeds, and print held-out loss against dropout"
+        "Simulate a job under several dropouts and seeds, and print validation loss against dropout"
             + " as a Markdown table.",
     footer = {
       "",

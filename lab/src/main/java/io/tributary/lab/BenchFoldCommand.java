@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "fold",
     description =
-        "Measure memory bandwidth, the weighted mean's share of it, and whole folds of every"
+        "Measure memory bandwidth, the weighted mean's share of it, and whole aggregations of every"
             + " aggregation rule. Krum takes 3 updates or more.",
     footer = {
       "",
@@ -32,7 +32,7 @@ final class BenchFoldCommand extends Benchmark {
   record Result(
       int sites, int parameters, FoldBenchmark.Memory memory, List<FoldBenchmark.RuleRate> rules) {}
 
-  @Option(names = "--sites", description = "Updates of a fold. Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--sites", description = "Updates of an aggregation. Default: ${DEFAULT-VALUE}.")
   private int sites = 100;
 
   @Option(names = "--parameters", description = "Of the model. Default: ${DEFAULT-VALUE}.")
@@ -44,7 +44,9 @@ final class BenchFoldCommand extends Benchmark {
       description = "As aggregation.rule of a job. Default: all of them.")
   private List<String> rules = AggregationRules.names();
 
-  @Option(names = "--repeats", description = "Timed folds a rule. Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--repeats",
+      description = "Timed aggregations a rule. Default: ${DEFAULT-VALUE}.")
   private int repeats = 3;
 
   @Override

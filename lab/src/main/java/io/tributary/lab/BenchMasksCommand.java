@@ -13,7 +13,8 @@ import picocli.CommandLine.Option;
 /** {@code tributary bench masks}. */
 @Command(
     name = "masks",
-    description = "Time and bytes of a masked round, beside a plain one and beside pairwise masks.",
+    description =
+        "Time and bytes of a round of secure aggregation, beside a plain one and beside pairwise masks.",
     footer = {"", "Example:", "  tributary bench masks --clients 100 --params 1000000"})
 final class BenchMasksCommand extends Benchmark {
   @Option(names = "--clients", description = "A tenth of them drop out. Default: ${DEFAULT-VALUE}.")
@@ -61,7 +62,7 @@ final class BenchMasksCommand extends Benchmark {
           }
           out.println(
               "Medians. Real clients over TLS, all in this process; training takes no time."
-                  + " Opening: from the round's close to its fold's end.");
+                  + " Opening: from the round's close to its aggregation's end.");
           out.println(
               "pairwise: only the arithmetic of SecAgg+, without its four exchanges, its shares and"
                   + " any disk.");

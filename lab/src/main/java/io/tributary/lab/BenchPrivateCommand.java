@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 /** {@code bench private}: the price of a private step. */
 @Command(
     name = "private",
-    description = "Time private steps by turns with plain ones, on one thread.",
+    description = "Time DP-SGD steps by turns with plain ones, on one thread.",
     footer = {"", "Example:", "  tributary bench private"})
 final class BenchPrivateCommand extends Benchmark {
   private static final int COLUMNS = 50;

@@ -23,7 +23,7 @@ final class DropoutTable {
   public List<String> markdown() {
     List<String> lines = new ArrayList<>();
     lines.add(
-        "| dropout | updates a round | held-out loss, lower is better (mean over"
+        "| dropout | updates a round | validation loss, lower is better (mean over"
             + " seeds) | lowest, highest | above no dropout |");
     lines.add("| ---: | ---: | ---: | ---: | ---: |");
     Double without = results.containsKey(0.0) ? mean(results.get(0.0)) : null;

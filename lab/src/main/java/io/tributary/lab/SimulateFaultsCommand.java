@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
           + " coordinator and the real sites under a fake clock, network and disk, and every"
           + " promise of docs/design/rounds.md checked after every event.",
       "A seed gives the same crashes, power cuts, partitions and interleavings on every machine.",
-      "Negative seeds play masked jobs."
+      "Negative seeds play jobs with secure aggregation."
     },
     footer = {
       "",

@@ -60,7 +60,7 @@ class DropoutTableTest {
   void aRowIsTheMeanOverTheSeedsWithItsSpreadAndItsDistanceToNoDropout() {
     assertThat(table().markdown())
         .containsExactly(
-            "| dropout | updates a round | held-out loss, lower is better (mean over"
+            "| dropout | updates a round | validation loss, lower is better (mean over"
                 + " seeds) | lowest, highest | above no dropout |",
             "| ---: | ---: | ---: | ---: | ---: |",
             "| 0 % | 20.0 of 20 | 2.050 | 2.000, 2.100 | +0.000 |",

@@ -48,7 +48,7 @@ public final class JoinCommand extends Verb {
   @Option(
       names = "--data",
       paramLabel = "DIR|FILE",
-      description = "This site's table, pictures or texts.")
+      description = "This site's table, images or texts.")
   private Path data;
 
   @Option(names = "--dir", description = "Where key, client.yaml and state go. Default: site-NAME.")

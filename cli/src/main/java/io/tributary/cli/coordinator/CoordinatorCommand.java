@@ -170,7 +170,7 @@ final class CoordinatorCommand extends Noun {
       if (summary.heldOutLossInitial() != null && summary.heldOutLossFinal() != null) {
         out.printf(
             Locale.ROOT,
-            "held-out loss %.3f before, %.3f after (lower is better)%n",
+            "validation loss %.3f before, %.3f after (lower is better)%n",
             summary.heldOutLossInitial(),
             summary.heldOutLossFinal());
       }

@@ -245,7 +245,7 @@ abstract class Demo<R> {
   final void sayMasked(JobSpec job, JobSummary summary) {
     if (job.masksUpdates()) {
       say(
-          "Masked: the coordinator saw only sums of %d updates (docs/reference/privacy.md). The model's"
+          "Secure aggregation: the coordinator saw only sums of %d updates (docs/reference/privacy.md). The model's"
               + " digest:%n  %s",
           job.round().quorum(), summary.modelDigest());
     }

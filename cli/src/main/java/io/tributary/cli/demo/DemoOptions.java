@@ -5,7 +5,7 @@ import picocli.CommandLine.Option;
 
 /** Where a demo's files go: the same for every demo. */
 abstract class DemoOptions {
-  static final String MASKED = "Mask the updates: the coordinator learns only their sum.";
+  static final String MASKED = "Secure aggregation: the coordinator learns only the updates' sum.";
 
   @Option(
       names = "--home",

@@ -81,7 +81,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
     @Option(
         names = "--seed",
-        description = "Seed of the held-out patients and the batches. Default: the job's.")
+        description = "Seed of the validation patients and the batches. Default: the job's.")
     private Long seed;
 
     @Option(names = "--masked", description = MASKED)
@@ -149,7 +149,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
     JobSummary summary = federate(home, "p");
     ModelDirectory model = finishedAt(home, HOSPITALS.get(1).site());
     float[] weights = model.weights(model.description());
-    say("%nOn held-out patients the federation's model is %s.", summary.scores().sentence());
+    say("%nOn validation patients the federation's model is %s.", summary.scores().sentence());
     sayMasked(job, summary);
     if (options.masked) {
       requireSimulated(job, home, summary.modelDigest());
@@ -171,7 +171,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
   public PriceOfPrivacy price(double epsilon) throws IOException, InterruptedException {
     if (options.masked) {
       throw UserErrorException.usage(
-          "--epsilon simulates, and masks change no score: leave --masked out");
+          "--epsilon simulates, and secure aggregation changes no score: leave --masked out");
     }
     var unusedChecked = PriceOfPrivacy.rules(epsilon);
     return inDirectory(
@@ -208,7 +208,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
   private void requireSimulated(JobSpec job, FederationHome home, String digest)
       throws IOException {
-    LiveLine.show("simulates the job without masks");
+    LiveLine.show("simulates the job without secure aggregation");
     SortedMap<SiteName, SiteData> sites = new TreeMap<>();
     home.sites()
         .forEach(
@@ -222,9 +222,9 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
             .modelDigest();
     if (!simulated.equals(digest)) {
       throw UserErrorException.failed(
-          "a simulation without masks gives another model, " + simulated);
+          "a simulation without secure aggregation gives another model, " + simulated);
     }
-    say("A simulation that leaves the masks out gives the same digest.");
+    say("A simulation that leaves secure aggregation out gives the same digest.");
   }
 
   private byte[] patients(Hospital hospital) throws IOException, InterruptedException {
@@ -268,11 +268,18 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
   private List<Line> compare(JobSpec job, FederationHome home, float[] federation) {
     List<Line> lines = new ArrayList<>();
-    String row = "%-14s %8s %11s %15s %11s %13s";
+    String row = "%-14s %10s %11s %15s %11s %13s";
     say(
         "%nAUC: how often an ill patient gets a higher risk than a healthy one (0.5 is chance, 1 is"
             + " always).");
-    say(row, "patients of", "held out", "own model", "others' models", "federation", "all in one");
+    say(
+        row,
+        "patients of",
+        "validation",
+        "own model",
+        "others' models",
+        "federation",
+        "all in one");
     try (Comparison comparison = new Comparison(job, home, 1, new Counted())) {
       float[] initial = InitialWeights.create(job.modelConfig().layout(), job.seed());
       float[] pooled = comparison.pooled(initial);
@@ -285,7 +292,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
         Scores scores = here.apply(federation);
         if (scores.auc() == null) {
           lines.add(new Line(name, scores.examples(), null, null, null, null));
-          say("%-14s %8s %11s", name, scores.examples(), "-, all " + scores.majority());
+          say("%-14s %10s %11s", name, scores.examples(), "-, all " + scores.majority());
           continue;
         }
         double others =

@@ -67,7 +67,7 @@ public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds
         new ArrayList<>(new TreeSet<>(List.of(1.0, 3.0, 8.0, asked)).descendingSet());
     epsilons.add(0, null);
     demo.say(
-        "%n%s on the held-out records of all %d sites, higher is better. Simulated; delta %s; the"
+        "%n%s on the validation records of all %d sites, higher is better. Simulated; delta %s; the"
             + " noise is new in every run.",
         score, sites.size(), PrivacyAccount.shown(DELTA));
     demo.say("%-9s %7s %7s   %-19s %s", "epsilon", "mean", "lost", "three seeds", "seconds a run");

@@ -31,13 +31,13 @@ final class RoundTable {
   }
 
   void header() {
-    line("held-out: loss in bits (b) and nats (n), lower is better");
+    line("validation loss in bits (b) and nats (n), lower is better");
     line(
         "%5s  %8s  %12s  %12s  %7s  %7s  %7s%s  %s",
         "round",
         "reported",
-        "held-out b/" + unit,
-        "held-out n/" + unit,
+        "val. b/" + unit,
+        "val. n/" + unit,
         "MB up",
         "MB down",
         "seconds",

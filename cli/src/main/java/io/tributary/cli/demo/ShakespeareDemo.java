@@ -78,7 +78,7 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
     if (summary.heldOutLossInitial() == null || summary.heldOutLossFinal() == null) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
-          "no site reported a held-out loss: --keep keeps the logs that say why");
+          "no site reported a validation loss: --keep keeps the logs that say why");
     }
     return conclude(job, home, summary, seconds);
   }
@@ -145,7 +145,7 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
             .orElseThrow();
     say("");
     say(
-        "Held-out loss on all sites' held-out text: %s before, %s after %d rounds (%.0f s).",
+        "Validation loss on all sites' validation text: %s before, %s after %d rounds (%.0f s).",
         loss(summary.heldOutLossInitial()),
         loss(summary.heldOutLossFinal()),
         summary.rounds(),
@@ -153,7 +153,7 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
     sayMasked(job, summary);
     if (options.masked && options.kept()) {
       say(
-          "The same without masks: tributary simulate --job %s --sites %d --partition by-file",
+          "The same without secure aggregation: tributary simulate --job %s --sites %d --partition by-file",
           home.job(), options.sites);
     }
     Double alone = options.noBaseline ? null : baseline(job, home, largest);

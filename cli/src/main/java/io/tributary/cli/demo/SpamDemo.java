@@ -334,7 +334,7 @@ public final class SpamDemo extends Demo<SpamResult> {
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     say("");
     say(
-        "Macro-F1 (0 to 1, higher is better) on all sites' held-out mails: %.3f before, %.3f after"
+        "Macro-F1 (0 to 1, higher is better) on all sites' validation mails: %.3f before, %.3f after"
             + " %d rounds (%.0f s, and %.0f s to judge).",
         initialF1, finalF1, summary.rounds(), federationSeconds, seconds - federationSeconds);
     Map<String, Double> alone = new LinkedHashMap<>();
@@ -413,7 +413,8 @@ public final class SpamDemo extends Demo<SpamResult> {
           number(site.macroF1Final()),
           number(site.macroF1Alone()));
     }
-    say("  - where a site holds out mails of one kind only; * its own model, on all sites' mails");
+    say(
+        "  - where a site has validation mails of one kind only; * its own model, on all sites' mails");
     if (result.macroF1Pooled() != null) {
       say(
           "Mean of the sites alone: %s. All mails in one place, as many steps as all sites: %s.",

@@ -47,7 +47,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "doctor",
     description = {
-      "Show Java, numerical backend, device, threads, memory, TLS, and which engine can use which card.",
+      "Show Java, numerical backend, device, threads, memory, TLS, and which engine can use which GPU.",
       "With --connect, --config or --dir: check a link and certificates instead."
     },
     footer = {
@@ -97,7 +97,7 @@ final class DoctorCommand extends Verb {
   @Option(
       names = "--python",
       paramLabel = "PROGRAM",
-      description = "The Python whose PyTorch is asked. Default: python3, if there is a card.")
+      description = "The Python whose PyTorch is asked. Default: python3, if there is a GPU.")
   private String python;
 
   @Option(

@@ -88,14 +88,14 @@ final class EngineReport {
             () -> trials.pyTorch(rules, "cuda:" + index));
     if (pyTorch.passed()) {
       advice.add(
-          "To train on card %s, write into the site's file: engine: {python: %s, kind: %s}"
+          "To train on GPU %s, write into the site's file: engine: {python: %s, kind: %s}"
               .formatted(
                   index,
                   rules.python(),
                   index == 0 ? "auto" : "pytorch, device: 'cuda:" + index + "'"));
     } else if (!dl4j.passed()) {
       advice.add(
-          "No engine can use card " + index + " yet: docs/how-to/gpu.md says what to install.");
+          "No engine can use GPU " + index + " yet: docs/how-to/gpu.md says what to install.");
     }
   }
 

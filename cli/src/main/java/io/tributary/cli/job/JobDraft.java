@@ -141,7 +141,7 @@ public final class JobDraft {
         # is not known yet when a prediction is needed. All keys: docs/reference/tables.md
         name: %s
         rounds: 20
-        keep: best  # the finished model is that of the round with the best held-out loss
+        keep: best  # the finished model is that of the round with the best validation loss
         data:
           held-out-share: 0.2  # of each site's rows: never trained on, they evaluate the model
           features:  # gap: what an empty cell becomes; without it, its row is left out

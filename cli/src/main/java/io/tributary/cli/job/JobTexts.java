@@ -103,13 +103,13 @@ final class JobTexts {
       out.print("\n" + first.statisticsText());
       return;
     }
-    out.printf("%nheld-out: loss, lower is better%n");
+    out.printf("%nval. loss: on the validation set, lower is better%n");
     out.printf(
         Locale.ROOT,
         "%5s %-9s %12s %8s  %s%n",
         "round",
         "outcome",
-        "held-out",
+        "val. loss",
         "of sites",
         "model");
     for (RoundRecord record : status.history()) {
@@ -171,7 +171,7 @@ final class JobTexts {
             .orElse(scored.get(scored.size() - 1));
     Scores all = shown.heldOut().scores();
     String heads = all.heads();
-    out.printf("%n%s%n%5s%s%n", "held-out: " + all.legend(), "round", heads);
+    out.printf("%n%s%n%5s%s%n", "validation: " + all.legend(), "round", heads);
     scored.forEach(
         record -> out.printf("%5s%s%n", record.round(), Scores.cells(record.heldOut().scores())));
     out.printf("%n%-24s %9s %9s%s%n", "model of round " + shown.round(), "examples", "loss", heads);

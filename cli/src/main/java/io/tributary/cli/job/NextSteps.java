@@ -88,7 +88,7 @@ public final class NextSteps {
       out.println(remark);
     }
     if (scores != null) {
-      out.println("held-out: " + scores.sentence());
+      out.println("validation: " + scores.sentence());
     }
   }
 
@@ -115,7 +115,7 @@ public final class NextSteps {
           + model
           + reading
           + " --data "
-          + (config instanceof TableConfig table && table.image() != null ? "PICTURES" : "new.csv")
+          + (config instanceof TableConfig table && table.image() != null ? "IMAGES" : "new.csv")
           + " --out answers.csv";
     }
     return speaks(config, models)

@@ -73,7 +73,7 @@ public final class LedgerAgreement {
                 .filter(row -> row.state() == UploadRow.State.FOLDED)
                 .toList();
     if (!folded(rows).equals(entry.folded().stream().map(LogEntry.Folded::claimed).toList())) {
-      throw disagree(round, "the folded updates are not the entry's");
+      throw disagree(round, "the aggregated updates are not the entry's");
     }
     for (UploadRow row : rows) {
       requireReceipt(round, row, entry);

@@ -129,7 +129,7 @@ public final class LogView {
     out.printf(
         "  entries  %d (rounds 0 to %d), the last of %s%n",
         summary.entries(), summary.entries() - 1, summary.publishedAt());
-    out.printf("  folded   %d updates%n", summary.foldedUpdates());
+    out.printf("  updates  %d aggregated%n", summary.foldedUpdates());
     out.printf("  job      %s%n", summary.jobDigest());
     out.printf("  model    %s%n", summary.modelDigest());
     out.printf("  head     %s (equal heads are equal logs)%n", summary.headHash());
@@ -140,7 +140,8 @@ public final class LogView {
     }
     if (summary.ledgerReceipts() != null) {
       out.printf(
-          "  ledger   agrees: models, folded updates and %d receipts%n", summary.ledgerReceipts());
+          "  ledger   agrees: models, aggregated updates and %d receipts%n",
+          summary.ledgerReceipts());
     }
   }
 
@@ -154,7 +155,7 @@ public final class LogView {
     }
     for (Folded update : entry.folded()) {
       out.printf(
-          "  folded   %s  update %s  weight %d%s%n",
+          "  counted  %s  update %s  weight %d%s%n",
           update.site(),
           update.updateDigest(),
           update.weight(),
@@ -167,7 +168,9 @@ public final class LogView {
                   update.counted().factor()));
     }
     if (entry.openedBy() != null) {
-      out.printf("  masked   the sum was opened by %s%n", String.join(", ", entry.openedBy()));
+      out.printf(
+          "  masked   the sum of secure aggregation was opened by %s%n",
+          String.join(", ", entry.openedBy()));
     }
     for (Dropped site : entry.dropped()) {
       out.printf("  %-8s %s  %s%n", site.state(), site.site(), site.reason());

@@ -51,7 +51,7 @@ final class ModelExportCommand extends Verb {
       required = true,
       description =
           "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama, Qwen), dl4j (LSTM) or onnx"
-              + " (tables, pictures).")
+              + " (tables, images).")
   private ModelExport.Format format;
 
   @Option(

@@ -115,7 +115,7 @@ public record ModelView(
           "reads",
           "%s",
           table.image() != null
-              ? "pictures of " + table.image() + " pixels"
+              ? "images of " + table.image() + " pixels"
               : table.features().stream().map(Feature::name).collect(Collectors.joining(", ")));
       fact(
           out,

@@ -26,7 +26,7 @@ public final class TableOptions {
   @Option(
       names = "--resize",
       paramLabel = "WIDTHxHEIGHT",
-      description = "Bring every picture to this size.")
+      description = "Bring every image to this size.")
   private String resize;
 
   public DataOptions stated() {

@@ -63,7 +63,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "predict",
     description = {
-      "Predict for new rows, pictures or texts. This needs only the model directory.",
+      "Predict for new rows, images or texts. This needs only the model directory.",
       "The answers are a CSV file: each row as it came, then prediction, probabilities and a note. Entities are JSON Lines."
     },
     footer = {
@@ -91,7 +91,7 @@ final class PredictCommand extends Verb {
       names = "--data",
       required = true,
       description =
-          "A CSV, Excel, Parquet or JSON Lines file, a query (with --config), a picture or a folder of them. For entities also CoNLL, or a text on each line. It needs no label.")
+          "A CSV, Excel, Parquet or JSON Lines file, a query (with --config), an image or a folder of them. For entities also CoNLL, or a text on each line. It needs no label.")
   private Path data;
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -165,8 +165,7 @@ final class PredictCommand extends Verb {
               "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
     }
     if (table != null && table.image() != null) {
-      Usage.require(
-          !explain, "--explain is for tables, but the model reads pictures: leave it out");
+      Usage.require(!explain, "--explain is for tables, but the model reads images: leave it out");
       answerPictures(table, asked.weights().get());
     } else if (table != null) {
       answerRows(table, asked.weights().get(), tables.read(data));
@@ -207,7 +206,7 @@ final class PredictCommand extends Verb {
     float[] row = new float[config.inputs()];
     DataSource source = tables.source(data);
     int files = DataFiles.at(data).size();
-    Usage.require(files > 0, data + " holds no pictures: name one, or a folder of them");
+    Usage.require(files > 0, data + " holds no images: name one, or a folder of them");
     try (TableEngine engine = new TableEngine(config, weights)) {
       write(
           List.of("file", "picture"),
@@ -226,7 +225,7 @@ final class PredictCommand extends Verb {
                         misfit
                             .map(why -> Answer.none(why))
                             .orElseGet(() -> new Answer(engine.predict(row), "", "")));
-                    shown.at("answers picture", rows, Math.max(rows, files));
+                    shown.at("answers image", rows, Math.max(rows, files));
                   }));
     }
   }

@@ -82,7 +82,7 @@ final class AttackCommand extends Verb {
   @Option(
       names = "--data",
       description =
-          "With --job: its table, pictures or texts. Without: a directory with heart/, mnist/ or spam/. What is missing there is fetched.")
+          "With --job: its table, images or texts. Without: a directory with heart/, mnist/ or spam/. What is missing there is fetched.")
   private Path data;
 
   @Mixin private TableOptions tables;
@@ -132,13 +132,14 @@ final class AttackCommand extends Verb {
 
   @Option(
       names = "--factor",
-      description = "Poisoning: a liar multiplies its update by this. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Poisoning: a malicious client multiplies its update by this. Default: ${DEFAULT-VALUE}.")
   private double factor = -10;
 
   @Option(
       names = "--weight",
       description =
-          "Poisoning: the number of examples that a liar claims. Default: the most that the job allows.")
+          "Poisoning: the number of examples that a malicious client claims. Default: the most that the job allows.")
   private long weight;
 
   @Option(
@@ -169,7 +170,7 @@ final class AttackCommand extends Verb {
       names = "--out",
       paramLabel = "NAME.csv",
       description =
-          "Write the table there, and beside it a report with pictures: NAME.html and NAME.md.")
+          "Write the table there, and beside it a report with images: NAME.html and NAME.md.")
   private Path out;
 
   @Option(names = "--force", description = "Overwrite the files of --out.")
@@ -423,7 +424,7 @@ final class AttackCommand extends Verb {
                 plain.rounds(),
                 result.classes()
                     ? "test accuracy, higher is better"
-                    : "held-out loss, lower is better"));
+                    : "validation loss, lower is better"));
     if (ownJob != null) {
       out()
           .printf(

@@ -31,7 +31,8 @@ import picocli.CommandLine.Option;
 /** {@code tributary privacy}, and {@code client budget}: the accountant at hand. */
 @Command(
     name = "privacy",
-    description = "Plan epsilon and noise, attack simulated jobs, audit the noise.")
+    description =
+        "Differential privacy: plan epsilon and noise, attack simulated jobs, audit the noise.")
 public final class PrivacyCommand extends Noun {
   PrivacyCommand() {
     super(Plan.class, AttackCommand.class, Audit.class);
@@ -97,7 +98,7 @@ public final class PrivacyCommand extends Noun {
   @Command(
       name = "plan",
       description =
-          "Print the epsilon that a noise gives, or the least noise that an epsilon needs.",
+          "Print the epsilon that DP-SGD gives with a noise, or the least noise that an epsilon needs.",
       footer = {
         "",
         "Examples:",
@@ -168,7 +169,7 @@ public final class PrivacyCommand extends Noun {
       name = "audit",
       description = {
         "Measure a lower bound of a job's epsilon, and compare it with the accountant's.",
-        "1,000 invented records (canaries) go through a site's private steps. The exit code is 1 if more leaks than the accountant allows. See docs/reference/attacks.md."
+        "1,000 invented records (canaries) go through a site's DP-SGD steps. The exit code is 1 if more leaks than the accountant allows. See docs/reference/attacks.md."
       },
       footer = {"", "Example:", "  tributary privacy audit --job examples/attacks/audit.yaml"})
   static final class Audit extends Verb {
@@ -268,7 +269,7 @@ public final class PrivacyCommand extends Noun {
 
     @Option(
         names = "--judge-noise",
-        description = "With --add: the noise of one evaluation a round on held-out records.")
+        description = "With --add: the noise of one evaluation a round on validation records.")
     private Double judgeNoise;
 
     @Override

@@ -151,9 +151,10 @@ public final class JobLine {
       left = timeLeft.after("", (status.round() - 1) * ROUND + part, status.rounds() * ROUND);
     }
     if ("opening".equals(status.phase())) {
-      return "opens the masked sum" + (status.reason() == null ? "" : ": " + status.reason());
+      return "secure aggregation: opens the sum"
+          + (status.reason() == null ? "" : ": " + status.reason());
     } else if ("aggregating".equals(status.phase())) {
-      return "folds the updates of " + who + left;
+      return "aggregates the updates of " + who + left;
     } else if (total == 0) {
       return String.format(
           Locale.ROOT, "%s at work, %.1f MB sent%s", who, status.bytesDown() / MEGA, left);

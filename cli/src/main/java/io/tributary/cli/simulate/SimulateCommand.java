@@ -125,7 +125,7 @@ public final class SimulateCommand extends Verb {
   @Option(
       names = "--test",
       description =
-          "A table or pictures that no site has. The finished model is evaluated on them. With evaluate.on: test in the job, so are the models of the rounds.")
+          "A table or images that no site has. The finished model is evaluated on them. With evaluate.on: test in the job, so are the models of the rounds.")
   private Path test;
 
   @Option(
@@ -191,7 +191,7 @@ public final class SimulateCommand extends Verb {
   @Option(
       names = "--masks",
       description =
-          "For a job with privacy.masked: really compute the masks. It is slower,"
+          "For a job with privacy.masked: really compute the masks of secure aggregation. It is slower,"
               + " and the model is the same.")
   private boolean masks;
 
@@ -215,7 +215,7 @@ public final class SimulateCommand extends Verb {
       names = "--data",
       scope = ScopeType.INHERIT,
       description =
-          "A table, pictures or texts: a file or a directory. Texts are plain, CSV or JSON Lines,"
+          "A table, images or texts: a file or a directory. Texts are plain, CSV or JSON Lines,"
               + " or lie in folders by label. Default: three plays by speaking role.")
   private Path data;
 
@@ -288,7 +288,7 @@ public final class SimulateCommand extends Verb {
               paramLabel = "FILE.html",
               fallbackValue = "partition.html",
               description =
-                  "Write a picture and the whole table, also as Markdown and CSV. Default: ${FALLBACK-VALUE}.")
+                  "Write a chart and the whole table, also as Markdown and CSV. Default: ${FALLBACK-VALUE}.")
           Path plot,
       @Option(names = "--force", description = "Replace these files.") boolean force,
       @Mixin TableOptions written)
@@ -307,7 +307,7 @@ public final class SimulateCommand extends Verb {
           text.println(
               page == null
                   ? "--plot draws it, and writes the whole table."
-                  : "The picture and the whole table are in " + page);
+                  : "The chart and the whole table are in " + page);
         });
   }
 

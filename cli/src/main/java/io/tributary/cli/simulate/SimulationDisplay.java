@@ -58,15 +58,15 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     this.sites = sites;
     allSteps = Math.round(rounds * stepsOfRound);
     say("%d virtual sites with %,d to %,d %s each.", sites, smallestBytes, largestBytes, unit);
-    say("held-out: loss%s, lower is better", onTest ? " on the test data" : "");
+    say("validation loss%s, lower is better", onTest ? " on the test data" : "");
     say(
         COLUMNS + Scores.heads(objective),
         "round",
         "outcome",
-        "folded/selected",
+        "used/selected",
         "dropped",
         "late",
-        "held-out",
+        "val. loss",
         "seconds",
         "training");
   }
@@ -167,7 +167,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   public void conclude(SimulationResult result) {
     say("");
     say(
-        "%s after %d rounds%s: held-out loss %s (%s before); %d dropouts.",
+        "%s after %d rounds%s: validation loss %s (%s before); %d dropouts.",
         result.outcome(),
         result.rounds(),
         result.reason() == null ? "" : " (" + result.reason() + ")",

@@ -53,7 +53,7 @@ class RoundTableTest {
   @Test
   void saysWhichLossIsTheBetterOne() {
     table.header();
-    assertThat(text.toString()).startsWith("held-out: loss").contains("lower is better");
+    assertThat(text.toString()).startsWith("validation loss").contains("lower is better");
   }
 
   @Test

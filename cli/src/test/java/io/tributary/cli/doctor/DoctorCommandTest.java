@@ -72,7 +72,7 @@ class DoctorCommandTest {
     assertThat(ran.out())
         .contains("java ", "CUDA", "CUBLAS, 1 thread", "2 threads", "tls", "1,024 MiB")
         .contains("H100, compute capability 9.0, 81,920 MiB, driver 580.1")
-        .contains("dl4j on card 1    no: its kernels", "No engine can use card 1 yet")
+        .contains("dl4j on card 1    no: its kernels", "No engine can use GPU 1 yet")
         .containsPattern("pytorch on card 0 no: .*no-python")
         .doesNotContain("dl4j on card 0    no:");
   }
@@ -107,7 +107,7 @@ class DoctorCommandTest {
     assertThat(ran.exitCode()).isOne();
     assertThat(ran.out())
         .contains(
-            "dl4j on card 0    no: exit code 134", "No engine can use card 0", "device: 'cuda:1'");
+            "dl4j on card 0    no: exit code 134", "No engine can use GPU 0", "device: 'cuda:1'");
   }
 
   @Test

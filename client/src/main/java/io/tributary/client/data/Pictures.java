@@ -82,7 +82,7 @@ public final class Pictures {
         throw e;
       } catch (IOException | RuntimeException e) { // decoders throw all kinds on hostile bytes
         broken.add(
-            "%s cannot be read as a picture (%s): convert it, or take it out"
+            "%s cannot be read as an image (%s): convert it, or take it out"
                 .formatted(file, e instanceof EOFException ? "it is cut short" : OneLine.of(e)));
         if (broken.size() == MAX_BROKEN_NAMED) {
           broken.add("the files after it were not looked at");
@@ -95,7 +95,7 @@ public final class Pictures {
     }
     if (!multiFrame.isEmpty()) {
       LOG.warn(
-          "DICOM files with several frames: {}, such as {}. Each frame is a record of its own, also for the held-out split and for DP-SGD",
+          "DICOM files with several frames: {}, such as {}. Each frame is a record of its own, also for the validation split and for DP-SGD",
           multiFrame.size(),
           multiFrame.get(0));
     }
@@ -111,7 +111,7 @@ public final class Pictures {
         throw new IOException(
             "it is no IDX file of bytes, or "
                 + labelFile.getFileName()
-                + " has not one label for each picture");
+                + " has not one label for each image");
       }
       int height = in.readInt();
       ImageSize size = new ImageSize(in.readInt(), height, 1);
@@ -126,7 +126,7 @@ public final class Pictures {
       }
       if (in.read() >= 0
           || (labels != null && labels.read() >= 0)) { // at its end, gzip checks its sum
-        throw new IOException("it goes on after its last picture");
+        throw new IOException("it goes on after its last image");
       }
     }
   }

@@ -312,7 +312,7 @@ public final class Table {
     if (columns.get(0).gaps() == rows || !columns.get(0).complete()) {
       throw Rows.failed(
           source.path()
-              + " has no pictures with a label, or thousands of labels: put them into a folder for each label, or the labels of an IDX file beside it",
+              + " has no images with a label, or thousands of labels: put them into a folder for each label, or the labels of an IDX file beside it",
           null);
     }
   }

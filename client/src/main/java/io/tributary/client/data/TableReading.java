@@ -330,13 +330,13 @@ public final class TableReading {
                 Severity.WARNING,
                 table.source().path(),
                 null,
-                "rows with a gap in %s are left out: %s%s"
+                "rows with a missing value in %s are left out: %s%s"
                     .formatted(
                         here.name(),
                         dropped,
                         isLabel
                             ? ""
-                            : ". To keep them, the job states a gap for " + feature.name())));
+                            : ". To keep them, the job states the key gap for " + feature.name())));
       }
     }
 
@@ -363,7 +363,7 @@ public final class TableReading {
       if (word.matches("[<>\u2264\u2265].*[0-9]")) {
         return "a detection limit: give it a number by %s.values in the site's file".formatted(key);
       }
-      return "no number: mend the rows, or list what means a gap as %s.gaps in the site's file"
+      return "no number: mend the rows, or list what means a missing value as %s.gaps in the site's file"
               .formatted(key)
           + (unknown == 1 && unknownCells.containsValue(0)
               ? ". A row of units below the header must be removed"
@@ -444,7 +444,7 @@ public final class TableReading {
       ImageSize image) {
     if (image != null && !table.holdsPictures()) {
       throw Rows.failed(
-          "the job reads pictures but "
+          "the job reads images but "
               + table.source().path()
               + " holds none: name folders of them, or an IDX file",
           null);
@@ -644,7 +644,7 @@ public final class TableReading {
               table.file(firstMisfit).toString(),
               null,
               table.picture(firstMisfit).misfit(image).orElseThrow()
-                  + " (pictures of other sizes: "
+                  + " (images of other sizes: "
                   + misfits
                   + ")"));
     }

@@ -47,7 +47,7 @@ record EngineChoice(String device, String words, boolean amiss) {
                 : "");
     return new EngineChoice(
         null,
-        "dl4j by engine: auto, because no NVIDIA card is found" + warnings,
+        "dl4j by engine: auto, because no NVIDIA GPU is found" + warnings,
         !warnings.isEmpty());
   }
 

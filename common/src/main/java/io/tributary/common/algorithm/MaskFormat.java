@@ -29,7 +29,7 @@ public record MaskFormat(int gapBits, int scaleBits, long maxWeight, double maxA
     int least = maxWeight == 1 ? 12 : 4;
     if (scale < least) {
       throw new IllegalArgumentException(
-          "a masked sum of %s sites with weights up to %s and update.max-abs %s has %s bits after the point, but needs %s: lower %supdate.max-abs"
+          "secure aggregation of %s sites with weights up to %s and update.max-abs %s has %s bits after the point, but needs %s: lower %supdate.max-abs"
               .formatted(
                   sites,
                   maxWeight,

@@ -86,7 +86,8 @@ public final class ModelAggregator {
   public FoldCounts fold(Path baseModel, List<FoldInput> inputs, Path output, ServerStep step)
       throws IOException {
     if (inputs.isEmpty()) {
-      throw new IllegalArgumentException("there is no update to fold: a round needs at least one");
+      throw new IllegalArgumentException(
+          "there is no update to aggregate: a round needs at least one");
     }
     int most = Math.min(tileValues, aggregator.tileValues(inputs.size()));
     try (UpdateTiles updates = new UpdateTiles(inputs, layout.trainableCount(), encoding, bytes)) {

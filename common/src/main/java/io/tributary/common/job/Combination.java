@@ -62,7 +62,7 @@ record Combination(
             && (algorithm.needs(Need.NOTE) || algorithm.needs(Need.SERVER_VECTOR)),
         name,
         "privacy.masked",
-        "it needs single updates, and masks hide them; leave one of them out");
+        "it needs single updates, and secure aggregation hides them; leave one of them out");
     if (algorithm.needs(Need.PLAIN_MEAN)) {
       forbid(
           !(aggregation.rule() instanceof WeightedMean
@@ -134,7 +134,7 @@ record Combination(
               && evaluate.targetAccuracy() != null
               && evaluate.on() != EvaluationRules.On.TEST,
           name,
-          "evaluate.target-accuracy on held-out data",
+          "evaluate.target-accuracy on validation data",
           "late sites do not evaluate, so a few easy ones would reach it; state evaluate.on: test, or leave it out");
     }
   }

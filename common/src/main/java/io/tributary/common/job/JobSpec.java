@@ -206,7 +206,7 @@ public record JobSpec(
       Checks.absent(
           "privacy",
           privacy == null ? null : "stated",
-          "jobs that train: statistics have neither noise nor masks");
+          "jobs that train: statistics have neither noise nor secure aggregation");
       rounds = 0;
       model = Statistics.NO_MODEL;
     } else {

@@ -261,7 +261,7 @@ public record ModelSpec(
           data.image() != null ? "data.image" : "data.features",
           data.features() == null ? null : "stated",
           "model.network and the presets " + String.join(", ", TableConfig.PRESETS));
-      Checks.absent("model.initializer", initializer, "models of tables and pictures");
+      Checks.absent("model.initializer", initializer, "models of tables and images");
       return config();
     }
     boolean mlp = network == null && preset.equals("mlp");

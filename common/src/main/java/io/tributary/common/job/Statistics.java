@@ -261,7 +261,7 @@ public record Statistics(List<Summary> columns) {
             row.formatted(
                 "column",
                 "count",
-                "gaps",
+                "missing",
                 "hidden",
                 "mean",
                 "deviation",

@@ -15,12 +15,12 @@ public record ImageSize(Integer width, Integer height, Integer channels) {
   /** Checks the bounds. */
   public ImageSize {
     channels = channels == null ? 1 : channels;
-    Checks.required("the width of a picture", width);
-    Checks.required("the height of a picture", height);
-    Checks.range("the width of a picture", width, 1, 1 << 14);
-    Checks.range("the height of a picture", height, 1, 1 << 14);
+    Checks.required("the width of an image", width);
+    Checks.required("the height of an image", height);
+    Checks.range("the width of an image", width, 1, 1 << 14);
+    Checks.range("the height of an image", height, 1, 1 << 14);
     Checks.range(
-        "the number of values of a picture", (long) width * height * channels, 1, MAX_VALUES);
+        "the number of values of an image", (long) width * height * channels, 1, MAX_VALUES);
   }
 
   /** How many numbers it has. */

@@ -271,7 +271,7 @@ public record TransformerConfig(
     if (tuning.kind() == TuningRules.Kind.HEAD_ONLY && head.languageModel() && head.tied()) {
       throw new IllegalArgumentException(
           "model.tuning.kind is head-only but the head is the token embedding: set"
-              + " model.head.tied to false, or choose another tuning");
+              + " model.head.tied to false, or choose another kind of fine-tuning");
     }
     if (tuning.kind() == TuningRules.Kind.BIAS_ONLY && !biases && !variant().inputBias()) {
       throw new IllegalArgumentException(

@@ -194,7 +194,7 @@ public record LogEntry(
     Checks.atLeast("attempt", attempt, first ? 0 : 1);
     if (folded.isEmpty() != first || (first && !dropped.isEmpty())) {
       throw new IllegalArgumentException(
-          "entry 0 names no sites, and every other at least one folded update");
+          "entry 0 names no sites, and every other at least one aggregated update");
     }
     if (folded.size() + dropped.size() > MAX_SITES) {
       throw new IllegalArgumentException(
@@ -207,7 +207,7 @@ public record LogEntry(
     Set<String> counted = new HashSet<>();
     folded.forEach(update -> counted.add(update.pseudonym()));
     if (dropped.stream().anyMatch(site -> counted.contains(site.pseudonym()))) {
-      throw new IllegalArgumentException("a site is both folded and dropped");
+      throw new IllegalArgumentException("a site is both aggregated and dropped");
     }
   }
 

@@ -233,7 +233,7 @@ class StatementBodiesTest {
     refusedEntry(body -> body.setBaseDigest(zeros), "zeros in entry 0 and in no other");
     refusedEntry(body -> body.setJobDigest(ByteString.EMPTY), "32 bytes");
     refusedEntry(body -> body.setAttempt(0), "attempt is 0");
-    refusedEntry(body -> body.clearFolded(), "at least one folded update");
+    refusedEntry(body -> body.clearFolded(), "at least one aggregated update");
     refusedEntry(body -> body.addFolded(body.getFolded(1)), "in the order of their pseudonyms");
     refusedEntry(
         body -> body.setFolded(0, body.getFolded(1)).setFolded(1, body.getFolded(0)),
@@ -253,7 +253,7 @@ class StatementBodiesTest {
         body ->
             body.setDropped(
                 0, body.getDropped(0).toBuilder().setPseudonym(body.getFolded(0).getPseudonym())),
-        "both folded and dropped");
+        "both aggregated and dropped");
     refusedEntry(body -> body.setResultDigest(ByteString.copyFrom(new byte[33])), "32 bytes");
     refusedEntry(body -> body.setPublishedAtMillis(Long.MIN_VALUE), "1970 to 9999");
   }

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 public final class BestRound {
   /** Stands where the scores of a private job would. */
   public static final String PRIVATE =
-      "accuracy: not reported: private. The held-out loss has noise, much of it at small sites";
+      "accuracy: not reported: private. The validation loss has noise, much of it at small sites";
 
   private final JobSpec job;
   private RoundRecord best;
@@ -117,7 +117,7 @@ public final class BestRound {
         ? null
         : String.format(
             Locale.ROOT,
-            "sites differ much, and the held-out loss is bounded against liars: as they reported"
+            "sites differ much, and the validation loss is bounded against malicious clients: as they reported"
                 + " it, it is %.4f (aggregation.max-share: none counts it so)",
             plain);
   }

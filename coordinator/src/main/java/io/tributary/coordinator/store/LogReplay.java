@@ -330,7 +330,7 @@ public final class LogReplay {
     for (LogEntry.Folded folded : entry.folded()) {
       UploadRow row = rows.get(folded.pseudonym());
       if (row == null) {
-        throw new NotReplayable("the ledger has no folded update of " + folded.pseudonym());
+        throw new NotReplayable("the ledger has no aggregated update of " + folded.pseudonym());
       }
       inputs.add(new FoldInput(kept(row, folded), folded.weight(), folded.updateDigest()));
     }

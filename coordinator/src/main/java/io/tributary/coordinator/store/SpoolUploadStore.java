@@ -551,7 +551,7 @@ public final class SpoolUploadStore implements UploadStore {
             + " with --discard-damaged-updates: then the site is asked to train again and the log"
             + " says why"
             + (job.spec().masksUpdates()
-                ? ". BUT this job is masked: if its round has closed, discarding fails the job"
+                ? ". BUT this job uses secure aggregation: if its round has closed, discarding fails the job"
                 : ""));
   }
 

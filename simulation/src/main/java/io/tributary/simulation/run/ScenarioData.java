@@ -128,7 +128,8 @@ final class ScenarioData {
     TableReading reading =
         new TableReading(table, IntStream.range(0, table.rows()), model).understood();
     reading.problems().forEach(warning -> listener.warning(OneLine.of(warning.toString())));
-    Require.that(reading.usable().length > 0, "--test " + test + " has no row without a gap");
+    Require.that(
+        reading.usable().length > 0, "--test " + test + " has no row without a missing value");
     return reading
         .scaled(
             reading.usable(), TableExamples.scaledHere(model, reading, reading.usable()).features())

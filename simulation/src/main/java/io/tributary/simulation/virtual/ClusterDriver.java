@@ -77,14 +77,14 @@ final class ClusterDriver implements RemoteSum {
           "a cluster starts no trainer in another language: take a model of Tributary's, or --network";
     } else if (options.data() instanceof SimulatedData.TableRows rows
         && (rows.table().source().database() != null || rows.table().holdsPictures())) {
-      why = "a cluster reads neither a database nor pictures: give it a file with a table";
+      why = "a cluster reads neither a database nor images: give it a file with a table";
     } else if (options.job().protectsRecords()) {
       why =
           "a cluster trains a lost update again, and the secret noise of privacy.protect record"
               + " would then differ: leave it out";
     } else if (options.masks() || options.liars().sites() > 0) {
       why =
-          "a cluster plays neither masks nor attackers: leave out --masks (the model is the same)";
+          "a cluster plays neither secure aggregation nor attackers: leave out --masks (the model is the same)";
     }
     if (why != null) {
       throw UserErrorException.usage(why + ", or simulate without a cluster");

@@ -167,7 +167,7 @@ public sealed interface SimulatedData
                   .formatted(
                       siteColumn,
                       values.complete()
-                          ? values.gaps() + " gaps"
+                          ? values.gaps() + " missing values"
                           : "thousands of different values"));
         }
         List<String> names = List.copyOf(values.values().keySet());

@@ -76,7 +76,7 @@ abstract class WindowExamples implements SplitExamples {
     }
     if (!(heldOutShare >= 0 && heldOutShare <= 0.5)) {
       throw new IllegalArgumentException(
-          "held-out share is " + heldOutShare + ": it must be between 0 and 0.5");
+          "validation share is " + heldOutShare + ": it must be between 0 and 0.5");
     }
     this.contextLength = contextLength;
     this.text = text;

@@ -35,7 +35,7 @@ final class OnnxModel implements ModelExport.Plan {
   OnnxModel(ModelConfig config, WeightType type) {
     if (!(config instanceof TableConfig table) || type != WeightType.F32) {
       throw UserErrorException.usage(
-          "--format onnx is for models of tables and pictures, in f32: take safetensors for texts");
+          "--format onnx is for models of tables and images, in f32: take safetensors for texts");
     }
     if (table.features().stream().anyMatch(feature -> feature.scale() != null)) {
       throw UserErrorException.usage(

@@ -51,7 +51,7 @@ enum Twin {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           config instanceof TableConfig
-              ? "the model reads tables or pictures: use --format onnx, or `tributary predict` without an export"
+              ? "the model reads tables or images: use --format onnx, or `tributary predict` without an export"
               : config instanceof ExternalConfig
                   ? "the model is an external network, which only the programs of its sites know"
                   : "the model is recurrent, and this format is for transformers: use --format dl4j");

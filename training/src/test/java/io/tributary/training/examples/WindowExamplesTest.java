@@ -102,8 +102,8 @@ class WindowExamplesTest {
   void badArgumentsAreNamed() {
     assertThatThrownBy(() -> split(1, 64, 0.1, 1)).hasMessageContaining("text has 1 tokens");
     assertThatThrownBy(() -> split(9, 0, 0.1, 1)).hasMessageContaining("windows have 1 tokens");
-    assertThatThrownBy(() -> split(9, 4, 0.6, 1)).hasMessageContaining("held-out share is 0.6");
+    assertThatThrownBy(() -> split(9, 4, 0.6, 1)).hasMessageContaining("validation share is 0.6");
     assertThatThrownBy(() -> split(9, 4, Double.NaN, 1))
-        .hasMessageContaining("held-out share is NaN");
+        .hasMessageContaining("validation share is NaN");
   }
 }
