@@ -256,6 +256,11 @@ public final class Checkpoint implements AutoCloseable {
     return tensors.shape(tensor).orElseThrow().stream().map(Math::toIntExact).toList();
   }
 
+  /** Whether a tensor is stored as bfloat16. */
+  public boolean isBfloat16(String tensor) {
+    return tensors.tensors().get(tensor).type() == TensorFile.StoredTensor.NumberType.BFLOAT16;
+  }
+
   /** Reads so many values of a tensor as float32, from its value {@code first} on. */
   public void read(String tensor, long first, float[] into, int count) {
     tensors.readValues(tensor, first, into, count);
