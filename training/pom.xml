@@ -10,6 +10,16 @@
   <name>Tributary training</name>
   <description>The model family on ND4J SameDiff: training step, evaluation, generation. Knows nothing of rounds or networks.</description>
 
+  <properties>
+    <!-- The releases for ND4J's JavaCPP. -->
+    <dnnl.version>2.5.2-1.5.7</dnnl.version>
+    <opencl.version>3.0-1.5.7</opencl.version>
+    <!-- Stated for each execution below: one of them must go without. -->
+    <maven.compiler.release/>
+    <!-- As the launcher does, so that the tests run the kernels of the Vector API. -->
+    <tests.jvm>-XX:+UseSerialGC ${tests.jit} --add-exports=java.base/jdk.internal.module=ALL-UNNAMED</tests.jvm>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tributary</groupId>
@@ -34,6 +44,16 @@
     <dependency>
       <groupId>org.bytedeco</groupId>
       <artifactId>javacpp</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>dnnl</artifactId>
+      <version>${dnnl.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>opencl</artifactId>
+      <version>${opencl.version}</version>
     </dependency>
     <!-- The backend: found by ND4J on the class path, never named in code. -->
     <dependency>
@@ -137,6 +157,44 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <release>17</release>
+            </configuration>
+          </execution>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <release>17</release>
+            </configuration>
+          </execution>
+          <!-- Apart, because an incubating module always draws a warning, and no earlier release has it whole. -->
+          <execution>
+            <id>simd</id>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/simd</root>
+              </compileSourceRoots>
+              <source>17</source>
+              <target>17</target>
+              <proc>none</proc>
+              <showWarnings>false</showWarnings>
+              <useIncrementalCompilation>false</useIncrementalCompilation>
+              <compilerArgs combine.self="override">
+                <arg>--add-modules=jdk.incubator.vector</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <configuration>
           <ignoredUnusedDeclaredDependencies combine.children="append">
@@ -146,6 +204,9 @@
             <!-- BLAS (CPU) or CUDA libraries: loaded by JavaCPP when the backend asks for them. -->
             <ignoredUnusedDeclaredDependency>org.bytedeco:openblas</ignoredUnusedDeclaredDependency>
             <ignoredUnusedDeclaredDependency>org.bytedeco:cuda</ignoredUnusedDeclaredDependency>
+            <!-- oneDNN's natives, and the OpenCL loader that they are linked with. -->
+            <ignoredUnusedDeclaredDependency>org.bytedeco:dnnl</ignoredUnusedDeclaredDependency>
+            <ignoredUnusedDeclaredDependency>org.bytedeco:opencl</ignoredUnusedDeclaredDependency>
             <!-- JavaCPP's own native half; its Java half is used and declared. -->
             <ignoredUnusedDeclaredDependency>org.bytedeco:javacpp</ignoredUnusedDeclaredDependency>
             <!-- Tests read its resources: the weights and tokenizer of all-MiniLM-L6-v2. -->
@@ -155,4 +216,33 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Elsewhere OpenBLAS multiplies. -->
+    <profile>
+      <id>onednn</id>
+      <activation>
+        <os>
+          <name>linux</name>
+          <arch>amd64</arch>
+        </os>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.bytedeco</groupId>
+          <artifactId>dnnl</artifactId>
+          <version>${dnnl.version}</version>
+          <classifier>linux-x86_64</classifier>
+          <scope>runtime</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.bytedeco</groupId>
+          <artifactId>opencl</artifactId>
+          <version>${opencl.version}</version>
+          <classifier>linux-x86_64</classifier>
+          <scope>runtime</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

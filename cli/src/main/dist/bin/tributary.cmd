@@ -13,7 +13,7 @@ if errorlevel 1 (
 if not defined TRIBUTARY_MEMORY set "TRIBUTARY_MEMORY=0"
 if not defined TRIBUTARY_THREADS set "TRIBUTARY_THREADS=1"
 set "OMP_NUM_THREADS=%TRIBUTARY_THREADS%"
-set "limits=-XX:MaxRAMPercentage=75 -XX:MaxDirectMemorySize=128m"
+set "limits=-XX:MaxRAMPercentage=75 -XX:MaxDirectMemorySize=128m --add-exports=java.base/jdk.internal.module=ALL-UNNAMED"
 set "level=WARN"
 if "%~1"=="coordinator" set "limits=-Xms32m -Xmx512m -XX:MaxDirectMemorySize=224m"
 if "%~2"=="start" set "level=INFO"

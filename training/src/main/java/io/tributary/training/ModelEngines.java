@@ -4,6 +4,7 @@ import io.tributary.common.model.RecurrentConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.recurrent.RecurrentEngine;
 import io.tributary.training.samediff.SameDiffEngine;
@@ -36,5 +37,15 @@ public final class ModelEngines {
     return config instanceof RecurrentConfig recurrent
         ? new RecurrentEngine(recurrent, batchSize, forTraining)
         : new SameDiffEngine((TransformerConfig) config, batchSize, forTraining);
+  }
+
+  /**
+   * Opens as {@link #open} does, with a choice of precision where we compute a model with a base.
+   */
+  static LanguageModelEngine.Factory with(Precision precision) {
+    return (config, batchSize, forTraining) ->
+        config.base() == null || LocalTorch.computes(config)
+            ? open(config, batchSize, forTraining)
+            : new FineTuningEngine((TransformerConfig) config, precision);
   }
 }

@@ -77,11 +77,12 @@ public final class PrivateSteps {
         int row =
             records[place][records[place].length == 1 ? 0 : own.nextInt(records[place].length)];
         try {
-          model.addGradient(row, own, sum);
+          model.offerGradient(row, own, sum);
         } catch (RuntimeException e) {
           failures.accept(row, e);
         }
       }
+      model.flush(sum);
       int at = 0;
       for (TensorSpec tensor : trained) {
         for (int i = (int) tensor.offset(), end = (int) tensor.end(); i < end; i++) {

@@ -23,6 +23,17 @@ public interface RecordModel {
   /** Clips a row's gradient, and adds it. */
   void addGradient(int row, RandomGenerator random, NoisySum sum);
 
+  /**
+   * As {@link #addGradient}, but it may put the work off until {@link #flush}. The randomness is
+   * used now.
+   */
+  default void offerGradient(int row, RandomGenerator random, NoisySum sum) {
+    addGradient(row, random, sum);
+  }
+
+  /** Adds what has been put off. */
+  default void flush(NoisySum sum) {}
+
   /** The mean loss of a row's predictions. */
   double loss(int row, RandomGenerator random);
 }

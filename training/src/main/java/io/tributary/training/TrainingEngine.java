@@ -2,14 +2,15 @@ package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.finetune.Processor;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -17,7 +18,6 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 
 /**
  * Trains and evaluates models of the family on examples, whatever their objective: the loop over
@@ -68,7 +68,12 @@ public final class TrainingEngine implements AutoCloseable {
    *     the model; 1 for none but the caller's
    */
   public TrainingEngine(int threads, int encodingThreads) {
-    this(threads, encodingThreads, ModelEngines::open, FrozenFeatures.MAX_BYTES);
+    this(threads, encodingThreads, Precision.FLOAT32);
+  }
+
+  /** The same with a choice of precision for models that have a base. */
+  public TrainingEngine(int threads, int encodingThreads, Precision precision) {
+    this(threads, encodingThreads, ModelEngines.with(precision), FrozenFeatures.MAX_BYTES);
   }
 
   /**
@@ -91,7 +96,12 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Takes up a model for the tasks to come, and frees what another one held. */
   public TrainingEngine use(TextModelConfig model) {
-    ComputeThreads.use(threads); // another site of this process may have used another number
+    // Another site of this process may have used another number.
+    if (model.base() == null) {
+      ComputeThreads.use(threads);
+    } else {
+      ComputeThreads.useInJava(threads);
+    }
     if (!model.equals(config)) {
       close();
       config = model;
@@ -244,43 +254,7 @@ public final class TrainingEngine implements AutoCloseable {
     float[] parameters = headOnly ? frozen().use(base) : base.clone();
     LanguageModelEngine model = headOnly ? frozen : trainingEngine(1);
     Layout layout = headOnly ? frozen.layout() : config.layout();
-    float[] gradient = new float[parameters.length];
-    TokenBatch one = TokenBatch.of(config, 1);
-    return new RecordModel() {
-      @Override
-      public Layout layout() {
-        return layout;
-      }
-
-      @Override
-      public float[] parameters() {
-        return parameters;
-      }
-
-      @Override
-      public void addGradient(int text, RandomGenerator random, NoisySum sum) {
-        texts.fill(
-            text,
-            false,
-            random,
-            one,
-            () -> {
-              if (headOnly) {
-                frozen.addClipped(parameters, one, sum);
-              } else {
-                double unusedLoss = model.lossAndGradient(parameters, one, gradient);
-                sum.addRecord(layout, gradient);
-              }
-            });
-      }
-
-      @Override
-      public double loss(int text, RandomGenerator random) {
-        AnswerEvaluator evaluator = new AnswerEvaluator(config, 1);
-        texts.fill(text, true, random, one, () -> evaluator.add(model, parameters, one));
-        return evaluator.evaluation().totalLoss() / evaluator.evaluation().targetCount();
-      }
-    };
+    return new TextRecordModel(config, model, layout, parameters, texts);
   }
 
   /**
@@ -397,8 +371,7 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Whether this installation has DL4J's backend for CUDA. Loads nothing. */
   public static boolean builtForCuda() {
-    return TrainingEngine.class.getResource("/org/nd4j/linalg/jcublas/JCublasBackend.class")
-        != null;
+    return Processor.builtForCuda();
   }
 
   /** Of the maths library. */

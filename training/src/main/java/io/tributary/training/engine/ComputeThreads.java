@@ -1,6 +1,5 @@
 package io.tributary.training.engine;
 
-import java.util.stream.IntStream;
 import org.nd4j.linalg.factory.Nd4j;
 import org.nd4j.nativeblas.NativeOps;
 import org.nd4j.nativeblas.NativeOpsHolder;
@@ -17,6 +16,9 @@ public final class ComputeThreads {
   private static final int WORTH_SPLITTING = 1 << 16;
 
   private static volatile int count = 1;
+
+  /** Whether OpenMP may have more than one thread for some caller. */
+  private static volatile boolean openMpSplits = !"1".equals(System.getenv("OMP_NUM_THREADS"));
 
   private ComputeThreads() {}
 
@@ -37,15 +39,51 @@ public final class ComputeThreads {
    * @param threads at least 1
    */
   public static void use(int threads) {
-    if (threads < 1) {
-      throw new IllegalArgumentException("threads is " + threads + ": it must be at least 1");
+    useInJava(threads);
+    if (threads > 1) {
+      openMpSplits = true;
     }
-    count = threads;
     Nd4j.getEnvironment().setMaxThreads(threads);
     Nd4j.getEnvironment().setMaxMasterThreads(threads);
     NativeOps natives = NativeOpsHolder.getInstance().getDeviceNativeOps();
     natives.setOmpNumThreads(threads);
     Nd4j.factory().blas().setMaxThreads(natives.buildInfo().contains("ONEDNN") ? 1 : threads);
+  }
+
+  /** Sets the number for the loops that are split here, without loading ND4J. */
+  public static void useInJava(int threads) {
+    if (threads < 1) {
+      throw new IllegalArgumentException("threads is " + threads + ": it must be at least 1");
+    }
+    count = threads;
+  }
+
+  /**
+   * Calls a library that uses OpenMP, and keeps it to the calling thread. Loads ND4J, which has the
+   * only way to say so, unless that holds anyway.
+   */
+  public static void alone(Runnable call) {
+    if (!openMpSplits) {
+      call.run();
+      return;
+    }
+    NativeOps natives = OpenMp.NATIVES;
+    int before = natives.ompGetMaxThreads();
+    natives.setOmpNumThreads(1);
+    try {
+      call.run();
+    } finally {
+      natives.setOmpNumThreads(before);
+    }
+  }
+
+  private static final class OpenMp {
+    static final NativeOps NATIVES = load();
+
+    private static NativeOps load() {
+      var unusedButLoaded = Nd4j.getEnvironment();
+      return NativeOpsHolder.getInstance().getDeviceNativeOps();
+    }
   }
 
   /** The number in use. */
@@ -78,12 +116,10 @@ public final class ComputeThreads {
       return;
     }
     long turns = (long) to - from;
-    IntStream.range(0, parts)
-        .parallel()
-        .forEach(
-            part ->
-                loop.run(
-                    from + (int) (turns * part / parts),
-                    from + (int) (turns * (part + 1) / parts)));
+    SharedLoop.run(
+        parts,
+        part ->
+            loop.run(
+                from + (int) (turns * part / parts), from + (int) (turns * (part + 1) / parts)));
   }
 }

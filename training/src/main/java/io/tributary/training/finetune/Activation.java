@@ -3,12 +3,11 @@ package io.tributary.training.finetune;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.ComputeThreads;
-import io.tributary.training.engine.GeluTable;
 import java.util.List;
 
 /** GELU, or SwiGLU: SiLU(gate) · up, where x has the gate's columns first. */
 final class Activation implements Mixer {
-  private final GeluTable gelu; // null for SwiGLU
+  private final Gelu gelu; // null for SwiGLU
   private final int width;
 
   Activation(TransformerConfig config) {
@@ -17,14 +16,14 @@ final class Activation implements Mixer {
         config.feedForward().gated()
             ? null
             : config.feedForward().kind() == FeedForwardRules.Kind.GELU
-                ? GeluTable.BY_TANH
-                : GeluTable.BY_ERF;
+                ? Gelu.BY_TANH
+                : Gelu.BY_ERF;
   }
 
   @Override
   public void forward(List<Sequence> sequences, Matrix x, Matrix y) {
     if (gelu != null) {
-      gelu(false, x, x, y);
+      gelu(x, y, null, null);
       return;
     }
     Matrix gates = x.columns(0, width);
@@ -48,9 +47,9 @@ final class Activation implements Mixer {
   }
 
   @Override
-  public void backward(List<Sequence> sequences, Matrix x, Matrix byY, Matrix byX) {
+  public void backward(List<Sequence> sequences, Matrix x, Matrix y, Matrix byY, Matrix byX) {
     if (gelu != null) {
-      gelu(true, x, byY, byX);
+      gelu(x, y, byY, byX);
       return;
     }
     Matrix gates = x.columns(0, width);
@@ -74,6 +73,10 @@ final class Activation implements Mixer {
             byX.columns(0, width).put(row, up);
             Vectors.multiply(g, gate, width);
             byX.columns(width, width).put(row, g);
+            ups.get(row, up);
+            Vectors.multiply(sigmoid, gate, width);
+            Vectors.multiply(sigmoid, up, width);
+            y.put(row, sigmoid);
           }
         });
   }
@@ -85,20 +88,25 @@ final class Activation implements Mixer {
     }
   }
 
-  private void gelu(boolean bySlope, Matrix x, Matrix factors, Matrix out) {
+  /** Writes y, and with a gradient of y that of x. */
+  private void gelu(Matrix x, Matrix y, Matrix byY, Matrix byX) {
     ComputeThreads.splitRows(
         x.rows,
         width,
         (from, to) -> {
           float[] values = new float[width];
-          float[] factor = new float[width];
-          float[] below = new float[width];
-          float[] above = new float[width];
+          float[] gates = new float[width];
+          float[] slopes = new float[width];
           for (int row = from; row < to; row++) {
             x.get(row, values);
-            factors.get(row, factor);
-            gelu.multiply(bySlope, values, below, above, factor, width);
-            out.put(row, factor);
+            gelu.at(values, gates, slopes);
+            Vectors.multiply(gates, values, width);
+            y.put(row, gates);
+            if (byY != null) {
+              byY.get(row, values);
+              Vectors.multiply(slopes, values, width);
+              byX.put(row, slopes);
+            }
           }
         });
   }

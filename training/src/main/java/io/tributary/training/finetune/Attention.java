@@ -4,7 +4,6 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.finetune.Products.Turn;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -72,23 +71,22 @@ final class Attention implements Mixer {
 
     void weigh(Matrix x) {
       space.products.small(queries(x), keys(seen), Turn.SECOND, scale, false, weights);
-      float[] scores = new float[seen.rows];
+      float[] scores = new float[Vectors.padded(seen.rows)];
       for (int row = 0; row < weights.rows; row++) {
-        int visible = config.causal() ? sequence.firstPosition() + first + row + 1 : scores.length;
         weights.get(row, scores);
-        double unusedLogSum = Vectors.softmax(scores, 1, visible);
-        Arrays.fill(scores, visible, scores.length, 0);
+        Vectors.maskedSoftmax(
+            scores, config.causal() ? sequence.firstPosition() + first + row + 1 : seen.rows);
         weights.put(row, scores);
       }
     }
 
-    void backward(Matrix x, Matrix byY, Matrix byX) {
+    void backward(Matrix x, Matrix byY, Matrix byX, Matrix bySeen) {
       Products products = space.products;
-      Matrix bySeen = keysAndValues(sequence, byX);
+
       products.small(weights, queries(byY), Turn.FIRST, 1, true, values(bySeen));
       products.small(queries(byY), values(seen), Turn.SECOND, 1, false, spare);
-      float[] p = new float[seen.rows];
-      float[] g = new float[seen.rows];
+      float[] p = new float[Vectors.padded(seen.rows)];
+      float[] g = new float[Vectors.padded(seen.rows)];
       for (int row = 0; row < weights.rows; row++) { // through the softmax: p · (g − Σ g·p)
         weights.get(row, p);
         spare.get(row, g);
@@ -114,9 +112,18 @@ final class Attention implements Mixer {
   }
 
   @Override
-  public void backward(List<Sequence> sequences, Matrix x, Matrix byY, Matrix byX) {
+  public void backward(List<Sequence> sequences, Matrix x, Matrix y, Matrix byY, Matrix byX) {
     byX.clear();
-    eachTile(sequences, x, tile -> tile.backward(x, byY, byX));
+    List<Matrix> bySeen = seen(sequences, byX, "by-seen");
+    eachTile(sequences, x, tile -> tile.backward(x, byY, byX, bySeen.get(tile.sequence.index())));
+    for (Sequence sequence : sequences) {
+      int shared = sequence.firstPosition();
+      if (shared > 0) {
+        Matrix joined = bySeen.get(sequence.index());
+        keysAndValues(sequences.get(0), byX).rows(0, shared).add(joined.rows(0, shared));
+        keysAndValues(sequence, byX).assign(joined.rows(shared, joined.rows - shared));
+      }
+    }
     angles.turn(sequences, byX, -1);
     headNorm.backward(byX);
   }
@@ -131,16 +138,41 @@ final class Attention implements Mixer {
         .columns(config.attentionWidth(), packed.columns - config.attentionWidth());
   }
 
+  /**
+   * The keys and values of each sequence from its position 0 on; a copy where it shares its
+   * beginning.
+   */
+  private List<Matrix> seen(List<Sequence> sequences, Matrix packed, String name) {
+    Matrix first = keysAndValues(sequences.get(0), packed);
+    List<Matrix> seen = new ArrayList<>();
+    int used = 0;
+    for (Sequence sequence : sequences) {
+      Matrix own = keysAndValues(sequence, packed);
+      int shared = sequence.firstPosition();
+      if (sequence.past() != null) {
+        seen.add(sequence.past().append(layer, shared, own));
+      } else if (shared == 0) {
+        seen.add(own);
+      } else {
+        Matrix joined =
+            space
+                .scratch(
+                    name,
+                    (1 + MicroBatch.MOST_SHARED) * MemoryNeed.microBatchRows(config),
+                    own.columns)
+                .rows(used, shared + own.rows);
+        joined.rows(0, shared).assign(first);
+        joined.rows(shared, own.rows).assign(own);
+        seen.add(joined);
+        used += joined.rows;
+      }
+    }
+    return seen;
+  }
+
   /** Heads that share keys stay on one thread, because they add to one gradient. */
   private void eachTile(List<Sequence> sequences, Matrix x, Consumer<Tile> work) {
-    List<Matrix> seen = new ArrayList<>();
-    for (Sequence sequence : sequences) {
-      Matrix own = keysAndValues(sequence, x);
-      seen.add(
-          sequence.past() == null
-              ? own
-              : sequence.past().append(layer, sequence.firstPosition(), own));
-    }
+    List<Matrix> seen = seen(sequences, x, "seen");
     int groups = sequences.size() * config.keyValueHeads();
     int threads = Math.min(ComputeThreads.count(), groups);
     int longest = seen.stream().mapToInt(keys -> keys.rows).max().orElseThrow();

@@ -1,80 +1,66 @@
 package io.tributary.training.finetune;
 
-import io.tributary.training.engine.ComputeThreads;
-import io.tributary.training.engine.OpenBlas;
-
-/** Products on a CPU. Each thread takes a block of the result's longer side. */
+/**
+ * Products by a BLAS. What is not float32 in native memory is laid out so, in blocks that stay in
+ * the cache.
+ */
 final class BlasProducts implements Products {
-  /** Multiplications below which another thread costs more than it saves. */
-  private static final long WORTH_SPLITTING = 1 << 18;
+  private static final int BLOCK_ROWS = 192;
+  private static final int BLOCK_COLUMNS = 2_048;
+  private static final int NARROW = 64;
+  private static final Staging FIRST = new Staging(false);
+  private static final Staging SECOND = new Staging(false);
+  private static final Staging RESULT = new Staging(false);
+  private final Blas blas;
+
+  BlasProducts(Blas blas) {
+    this.blas = blas;
+  }
 
   @Override
   public void large(Matrix a, Matrix b, Turn turn, float scale, boolean adds, Matrix c) {
-    if ((long) a.rows * a.columns * c.columns < WORTH_SPLITTING) {
-      small(a, b, turn, scale, adds, c);
-    } else if (c.columns >= c.rows) {
-      ComputeThreads.split(
-          0,
-          c.columns,
-          (from, to) ->
-              small(
-                  a,
-                  turn == Turn.SECOND ? b.rows(from, to - from) : b.columns(from, to - from),
-                  turn,
-                  scale,
-                  adds,
-                  c.columns(from, to - from)));
-    } else {
-      ComputeThreads.split(
-          0,
-          c.rows,
-          (from, to) ->
-              small(
-                  turn == Turn.FIRST ? a.columns(from, to - from) : a.rows(from, to - from),
-                  b,
-                  turn,
-                  scale,
-                  adds,
-                  c.rows(from, to - from)));
-    }
+    new Term(a, b, turn, scale)
+        .split(c, (term, block) -> small(term.a(), term.b(), turn, scale, adds, block));
   }
 
   @Override
   public void small(Matrix a, Matrix b, Turn turn, float scale, boolean adds, Matrix c) {
-    boolean turnA = turn == Turn.FIRST;
-    boolean turnB = turn == Turn.SECOND;
-    int inner = turnA ? a.rows : a.columns;
-    if (inner != (turnB ? b.columns : b.rows)
-        || c.rows != (turnA ? a.columns : a.rows)
-        || c.columns != (turnB ? b.rows : b.columns)) {
-      throw new IllegalArgumentException(
-          "the shapes of a product do not fit"); // native code would not notice
+    Term term = new Term(a.isNativeFloat() ? a : FIRST.copy(a), b, turn, scale);
+    term.requireFitting(c);
+    if (c.isNativeFloat()) {
+      intoNative(term, adds, c);
+      return;
     }
-    if (c.rows == 1 && !turnA) { // a generated token: gemm would copy all the weights first
-      OpenBlas.gemv(
-          !turnB,
-          b.rows,
-          b.columns,
-          scale,
-          b.pointer(),
-          b.stride,
-          a.pointer(),
-          (adds ? c : c.clear()).pointer());
-    } else {
-      OpenBlas.gemm(
-          turnA,
-          turnB,
-          c.rows,
-          c.columns,
-          inner,
-          scale,
-          a.pointer(),
-          a.stride,
-          b.pointer(),
-          b.stride,
-          adds ? 1 : 0,
-          c.pointer(),
-          c.stride);
+    inBlocks(
+        c,
+        (row, column, block) -> {
+          Matrix staged = adds ? RESULT.copy(block) : RESULT.take(block.rows, block.columns);
+          intoNative(term.rows(row, block.rows).columns(column, block.columns), adds, staged);
+          block.assign(staged);
+        });
+  }
+
+  private void intoNative(Term term, boolean adds, Matrix c) {
+    boolean turned = term.turn() == Turn.SECOND;
+    if (term.b().isNativeFloat()
+        && (!turned || blas == Blas.OPEN_BLAS || term.b().rows <= BLOCK_ROWS)) {
+      blas.multiply(term, adds, c);
+      return;
     }
+    inBlocks(
+        term.b(),
+        (row, column, block) -> {
+          int inner = turned ? column : row;
+          Matrix a = term.part(inner, turned ? block.columns : block.rows).a();
+          blas.multiply(
+              new Term(
+                  a, block.isNativeFloat() ? block : SECOND.copy(block), term.turn(), term.scale()),
+              adds || inner > 0,
+              turned ? c.columns(row, block.rows) : c.columns(column, block.columns));
+        });
+  }
+
+  private static void inBlocks(Matrix matrix, Matrix.BlockWork work) {
+    matrix.inBlocks(matrix.columns <= NARROW ? BLOCK_COLUMNS : BLOCK_ROWS, BLOCK_COLUMNS, work);
   }
 }

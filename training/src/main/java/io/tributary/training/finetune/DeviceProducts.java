@@ -4,7 +4,6 @@ import io.tributary.training.samediff.HostTransfer;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.nd4j.linalg.api.buffer.DataType;
 import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.api.ops.DynamicCustomOp;
@@ -46,9 +45,7 @@ final class DeviceProducts implements Products {
 
   private static INDArray upload(Matrix matrix) {
     float[] values = new float[matrix.rows * matrix.columns];
-    for (int row = 0; row < matrix.rows; row++) {
-      matrix.get(row, values, row * matrix.columns);
-    }
+    matrix.getAll(values);
     INDArray array = Nd4j.create(DataType.FLOAT, matrix.rows, matrix.columns);
     HostTransfer.upload(values, array);
     return array;
@@ -57,8 +54,8 @@ final class DeviceProducts implements Products {
   /** In Java: the way to the device takes longer than these. */
   @Override
   public void small(Matrix a, Matrix b, Turn turn, float scale, boolean adds, Matrix c) {
-    float[][] left = rows(a, turn == Turn.FIRST);
-    float[][] right = rows(b, turn == Turn.SECOND);
+    float[][] left = turn == Turn.FIRST ? a.toColumns() : a.toRows();
+    float[][] right = turn == Turn.SECOND ? b.toColumns() : b.toRows();
     for (int row = 0; row < c.rows; row++) {
       float[] sum = adds ? c.row(row) : new float[c.columns];
       for (int k = 0; k < right.length; k++) {
@@ -66,20 +63,6 @@ final class DeviceProducts implements Products {
       }
       c.put(row, sum);
     }
-  }
-
-  private static float[][] rows(Matrix matrix, boolean transposed) {
-    float[][] rows = IntStream.range(0, matrix.rows).mapToObj(matrix::row).toArray(float[][]::new);
-    if (!transposed) {
-      return rows;
-    }
-    float[][] columns = new float[matrix.columns][matrix.rows];
-    for (int row = 0; row < matrix.rows; row++) {
-      for (int column = 0; column < matrix.columns; column++) {
-        columns[column][row] = rows[row][column];
-      }
-    }
-    return columns;
   }
 
   @Override

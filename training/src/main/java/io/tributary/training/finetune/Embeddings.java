@@ -74,7 +74,7 @@ final class Embeddings {
     return rows;
   }
 
-  private float[] secondType() {
+  float[] secondType() {
     if (secondType == null) {
       try (Checkpoint checkpoint = Checkpoint.of(space.config.base())) {
         secondType = checkpoint.secondType(space.config.width());

@@ -42,10 +42,11 @@ public final class FineTunedDecoder implements DecodingEngine {
     this.logits = new float[Math.multiplyExact(sequences, config.vocabularySize())];
     this.past = Stream.generate(() -> new PastKeys(config)).limit(sequences).toList();
     this.spare = Stream.generate(() -> new PastKeys(config)).limit(sequences).toList();
-    this.space = new Workspace(config, Products.open());
+    this.space = new Workspace(config, DecodingProducts.open(), false);
     this.backbone = new Backbone(space);
     this.head = new Head(space);
     space.load(parameters);
+    space.release();
   }
 
   /**
@@ -95,7 +96,7 @@ public final class FineTunedDecoder implements DecodingEngine {
   private float[] advance() {
     for (List<Sequence> next = pending(); !next.isEmpty(); next = pending()) {
       Matrix last =
-          head.forward(backbone.forward(next), next.stream().mapToInt(Sequence::lastRow).toArray());
+          head.forward(backbone.forward(next, next.stream().mapToInt(Sequence::lastRow).toArray()));
       for (int row = 0; row < last.rows; row++) {
         Sequence sequence = next.get(row);
         last.get(row, logits, sequence.index() * last.columns);

@@ -2,12 +2,14 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ObjIntConsumer;
-import java.util.stream.IntStream;
 
 /**
  * Loss, gradient and logits of a model with a frozen base, for batches of any size. Padding is left
@@ -20,18 +22,20 @@ public final class FineTuningEngine implements LanguageModelEngine {
   private final Backbone backbone;
   private final Head head;
 
-  /** A packed row that answers a slot of the batch. */
-  private record Asked(int row, int slot) {}
-
   /** Opens an engine, and loads the base unless another one has. */
   public FineTuningEngine(TransformerConfig config) {
-    this(config, Products.open());
+    this(config, Precision.FLOAT32);
+  }
+
+  /** The same with a choice of precision. */
+  public FineTuningEngine(TransformerConfig config, Precision precision) {
+    this(config, Processor.products(precision, config.width()));
   }
 
   FineTuningEngine(TransformerConfig config, Products products) {
     MemoryNeed.toAnswer(config).require(1);
     this.config = config;
-    this.space = new Workspace(config, products);
+    this.space = new Workspace(config, products, true);
     this.backbone = new Backbone(space);
     this.head = new Head(space);
   }
@@ -39,30 +43,45 @@ public final class FineTuningEngine implements LanguageModelEngine {
   @Override
   public double lossAndGradient(float[] parameters, TokenBatch batch, float[] gradient) {
     space.load(parameters);
-    space.clearGradient();
+    ComputeThreads.splitValues(
+        0, gradient.length, (from, to) -> Arrays.fill(gradient, from, to, 0));
+    space.addTo(gradient);
     space.training = config.tuning().kind() != TuningRules.Kind.HEAD_ONLY;
     int targets = Math.max(1, batch.targetCount());
     double loss = 0;
-    for (List<Sequence> sequences : microBatches(batch)) {
-      Matrix vectors = backbone.forward(sequences);
-      Matrix byVectors = space.scratch("by-vectors", vectors.rows, vectors.columns).clear();
-      for (List<Asked> slice : slices(batch, sequences, true)) {
-        Matrix logits = head.forward(vectors, slice.stream().mapToInt(Asked::row).toArray());
+    for (MicroBatch micro : MicroBatch.of(config, batch, true)) {
+      int[] slots = micro.slots();
+      Matrix vectors = backbone.forward(micro.sequences, micro.askedRows());
+      Matrix byVectors = space.scratch("by-vectors", vectors.rows, vectors.columns);
+      int step = Products.evenly(slots.length, MemoryNeed.logitRows(config));
+      for (int first = 0; first < slots.length; first += step) {
+        int count = Math.min(step, slots.length - first);
+        Matrix logits = head.forward(vectors.rows(first, count));
         loss +=
             Losses.sumAndGradient(
                 config.head(),
                 logits,
                 batch,
-                slice.stream().mapToInt(Asked::slot).toArray(),
+                Arrays.copyOfRange(slots, first, first + count),
                 1f / targets);
-        head.backward(logits, byVectors);
+        head.backward(logits, byVectors.rows(first, count));
       }
       if (space.training) {
-        backbone.backward(sequences, byVectors);
+        backbone.backward(micro.sequences, byVectors, List.of());
       }
     }
-    space.readGradient(gradient);
+    space.release();
     return loss / targets;
+  }
+
+  /**
+   * What computes the gradients of several short records at once, if this model and machine allow
+   * that.
+   */
+  public Optional<PackedRecords> packedRecords(float[] parameters) {
+    return PackedRecords.serve(config)
+        ? Optional.of(new PackedRecords(space, backbone, head, parameters))
+        : Optional.empty();
   }
 
   /** Slots without a token have zeros. */
@@ -89,62 +108,21 @@ public final class FineTuningEngine implements LanguageModelEngine {
     space.load(parameters);
     space.training = false;
     float[] values = new float[head.answers()];
-    for (List<Sequence> sequences : microBatches(batch)) {
-      Matrix vectors = backbone.forward(sequences);
-      for (List<Asked> slice : slices(batch, sequences, onlyTargets)) {
-        Matrix logits = head.forward(vectors, slice.stream().mapToInt(Asked::row).toArray());
-        for (int row = 0; row < logits.rows; row++) {
-          logits.get(row, values);
-          each.accept(values, slice.get(row).slot());
-        }
-      }
+    for (MicroBatch micro : MicroBatch.of(config, batch, onlyTargets)) {
+      int[] slots = micro.slots();
+      Matrix vectors = backbone.forward(micro.sequences, micro.askedRows());
+      vectors.inBlocks(
+          MemoryNeed.logitRows(config),
+          vectors.columns,
+          (first, column, slice) -> {
+            Matrix logits = head.forward(slice);
+            for (int row = 0; row < logits.rows; row++) {
+              logits.get(row, values);
+              each.accept(values, slots[first + row]);
+            }
+          });
     }
-  }
-
-  private List<List<Sequence>> microBatches(TokenBatch batch) {
-    List<List<Sequence>> all = new ArrayList<>();
-    int rows = 0;
-    for (int index = 0; index < batch.sequences(); index++) {
-      int[] tokens =
-          IntStream.range(index * batch.length(), (index + 1) * batch.length())
-              .takeWhile(batch::present)
-              .map(batch::input)
-              .toArray();
-      if (tokens.length == 0) {
-        continue;
-      }
-      if (all.isEmpty() || rows + tokens.length > MemoryNeed.microBatchRows(config)) {
-        all.add(new ArrayList<>());
-        rows = 0;
-      }
-      int first = index * batch.length();
-      int[] types = IntStream.range(first, first + tokens.length).map(batch::type).toArray();
-      all.get(all.size() - 1).add(new Sequence(index, tokens, types, rows, 0, null));
-      rows += tokens.length;
-    }
-    return all;
-  }
-
-  /** The rows that answer, as many at a time as there is room for their logits. */
-  private List<List<Asked>> slices(
-      TokenBatch batch, List<Sequence> sequences, boolean onlyTargets) {
-    List<Asked> asked = new ArrayList<>();
-    for (Sequence sequence : sequences) {
-      if (config.head().perToken()) {
-        for (int i = 0; i < sequence.tokens().length; i++) {
-          asked.add(new Asked(sequence.firstRow() + i, sequence.index() * batch.length() + i));
-        }
-      } else {
-        asked.add(
-            new Asked(
-                config.causal() ? sequence.lastRow() : sequence.firstRow(), sequence.index()));
-      }
-    }
-    asked.removeIf(each -> onlyTargets && batch.target(each.slot()) == TokenBatch.NO_TARGET);
-    int most = MemoryNeed.logitRows(config);
-    return IntStream.iterate(0, at -> at < asked.size(), at -> at + most)
-        .mapToObj(at -> asked.subList(at, Math.min(asked.size(), at + most)))
-        .toList();
+    space.release();
   }
 
   @Override

@@ -1,7 +1,10 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.finetune.Workspace.Weight;
 import io.tributary.training.pretrained.Checkpoint;
 import java.util.HashMap;
 import java.util.List;
@@ -10,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * A base model's tensors as float32, once in a process however many engines use them. The last one
- * to close frees them.
+ * A base model's tensors, once in a process however many engines use them. The last one to close
+ * frees them.
  */
 final class FrozenWeights implements AutoCloseable {
   /** Stored rows that are read, and transposed, at once. */
@@ -21,8 +24,15 @@ final class FrozenWeights implements AutoCloseable {
       new HashMap<>(); // guarded by itself, as users is
 
   private final String digest;
-  private final Map<String, Matrix> tensors = new ConcurrentHashMap<>();
+  private final Map<Key, Weight> tensors = new ConcurrentHashMap<>();
   private int users;
+
+  /**
+   * A tensor is kept in the form that its user needs.
+   *
+   * @param trained whether a change is added to it, so that it must lie as in our layout
+   */
+  private record Key(String name, boolean trained) {}
 
   private FrozenWeights(String digest) {
     this.digest = digest;
@@ -34,7 +44,7 @@ final class FrozenWeights implements AutoCloseable {
       FrozenWeights weights = LOADED.computeIfAbsent(model.base().digest(), FrozenWeights::new);
       weights.users++;
       try (Checkpoint checkpoint = Checkpoint.of(model.base())) {
-        weights.load(checkpoint, checkpoint.whole(model));
+        weights.load(checkpoint, checkpoint.whole(model), model.layout());
         return weights;
       } catch (RuntimeException | Error e) {
         weights.close();
@@ -43,28 +53,57 @@ final class FrozenWeights implements AutoCloseable {
     }
   }
 
-  private void load(Checkpoint checkpoint, TransformerConfig whole) {
+  private void load(Checkpoint checkpoint, TransformerConfig whole, Layout trained) {
     Map<String, List<Checkpoint.Part>> parts =
         checkpoint.parts(whole).stream().collect(Collectors.groupingBy(Checkpoint.Part::ours));
     for (TensorSpec tensor : whole.wholeLayout().tensors()) {
-      if (whole.isInBase(tensor.name()) && !tensors.containsKey(tensor.name())) {
-        Matrix matrix = Matrix.allocate(tensor);
-        for (Checkpoint.Part part : parts.get(tensor.name())) {
-          Matrix into = matrix.columns(part.firstColumn(), part.columns());
-          switch (part.form()) {
-            case PLAIN -> read(checkpoint, part.theirs(), into);
-            case TRANSPOSED -> readTransposed(checkpoint, part.theirs(), into);
-            case ADDED_ROW -> {
-              Matrix first = Matrix.allocate(1, into.columns);
-              read(checkpoint, part.theirs(), first);
-              into.add(first);
-              first.free();
-            }
-          }
-        }
-        tensors.put(tensor.name(), matrix);
+      Key key = new Key(tensor.name(), trained.find(tensor.name()).isPresent());
+      if (whole.isInBase(tensor.name()) && !tensors.containsKey(key)) {
+        tensors.put(key, load(checkpoint, tensor, parts.get(tensor.name()), key));
       }
     }
+  }
+
+  private static Weight load(
+      Checkpoint checkpoint, TensorSpec tensor, List<Checkpoint.Part> parts, Key key) {
+    boolean bfloat16 =
+        Processor.usesKernels()
+            && parts.stream()
+                .allMatch(
+                    part ->
+                        part.form() != Checkpoint.Form.ADDED_ROW
+                            && checkpoint.isBfloat16(part.theirs()));
+    int columns = Matrix.width(tensor);
+    int rows = tensor.size() / columns;
+    if (!key.trained()
+        && parts.stream().allMatch(part -> part.form() == Checkpoint.Form.TRANSPOSED)) {
+      Matrix stored = Matrix.allocate(/* rows= */ columns, /* columns= */ rows, bfloat16);
+      parts.forEach(
+          part -> read(checkpoint, part.theirs(), stored.rows(part.firstColumn(), part.columns())));
+      return new Weight(stored, null, true);
+    }
+    if (!key.trained()
+        && parts.size() == 1
+        && tensor.name().endsWith(ModelTensors.weight(""))) { // GPT-2's, for the sake of generation
+      Matrix turned = Matrix.allocate(/* rows= */ columns, /* columns= */ rows, bfloat16);
+      readTransposed(checkpoint, parts.get(0).theirs(), turned);
+      return new Weight(turned, null, true);
+    }
+    Matrix matrix = Matrix.allocate(rows, columns, bfloat16);
+    for (Checkpoint.Part part : parts) {
+      Matrix into = matrix.columns(part.firstColumn(), part.columns());
+      switch (part.form()) {
+        case PLAIN -> read(checkpoint, part.theirs(), into);
+        case TRANSPOSED -> readTransposed(checkpoint, part.theirs(), into);
+        case ADDED_ROW -> {
+          Matrix first = Matrix.allocate(1, into.columns);
+          read(checkpoint, part.theirs(), first);
+          into.add(first);
+          first.free();
+        }
+      }
+    }
+    return new Weight(matrix, null, false);
   }
 
   private static void read(Checkpoint checkpoint, String name, Matrix into) {
@@ -72,9 +111,7 @@ final class FrozenWeights implements AutoCloseable {
     for (int first = 0; first < into.rows; first += BLOCK) {
       int count = Math.min(BLOCK, into.rows - first);
       checkpoint.read(name, (long) first * into.columns, block, count * into.columns);
-      for (int row = 0; row < count; row++) {
-        into.put(first + row, block, row * into.columns);
-      }
+      into.rows(first, count).putAll(block);
     }
   }
 
@@ -98,8 +135,8 @@ final class FrozenWeights implements AutoCloseable {
   }
 
   /** Never to be changed. */
-  Matrix get(String name) {
-    return tensors.get(name);
+  Weight get(TensorSpec tensor) {
+    return tensors.get(new Key(tensor.name(), tensor.trainable()));
   }
 
   @Override
@@ -107,7 +144,7 @@ final class FrozenWeights implements AutoCloseable {
     synchronized (LOADED) {
       if (--users == 0) {
         LOADED.remove(digest);
-        tensors.values().forEach(Matrix::free);
+        tensors.values().forEach(weight -> weight.value().free());
         tensors.clear();
       }
     }

@@ -11,8 +11,6 @@ final class Head {
   private final HeadLayer hidden; // or null
   private final Linear last;
 
-  private int[] rows;
-
   Head(Workspace space) {
     this.space = space;
     this.hidden = HeadLayer.of(space);
@@ -27,26 +25,16 @@ final class Head {
   }
 
   /** The logits of these rows, valid until the next call. */
-  Matrix forward(Matrix vectors, int[] chosen) {
-    rows = chosen;
-    Matrix x = space.scratch("chosen", rows.length, vectors.columns);
-    for (int i = 0; i < rows.length; i++) {
-      x.rows(i, 1).assign(vectors.rows(rows[i], 1));
-    }
-
+  Matrix forward(Matrix x) {
     return last.forward(
         hidden == null ? x : hidden.forward(x), false, space.scratch("logits", x.rows, answers()));
   }
 
-  /** Writes the gradient of the rows that were chosen last. */
-  void backward(Matrix byLogits, Matrix byVectors) {
-    Matrix gradient =
-        last.backward(byLogits, false, space.scratch("by-pooled", rows.length, byVectors.columns));
+  /** Writes the gradient of the rows that were given last. */
+  void backward(Matrix byLogits, Matrix byX) {
+    last.backward(byLogits, false, byX);
     if (hidden != null) {
-      gradient = hidden.backward(gradient);
-    }
-    for (int i = 0; i < rows.length; i++) {
-      byVectors.rows(rows[i], 1).assign(gradient.rows(i, 1));
+      byX.assign(hidden.backward(byX));
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.Objects;
  *
  * @param work what it is for, in a message
  * @param sharedBytes of the base as float32, once in a process
- * @param nativeBytes of each engine: trained tensors, their gradients, and the activations of one
+ * @param nativeBytes of each engine: a copy of the trained tensors, and the activations of one
  *     micro-batch
  * @param heapBytes of each engine: the vectors of optimizer and update
  */
@@ -23,6 +23,9 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
 
   /** With fewer rows, a product spends its time on fetching the weights. */
   private static final int LEAST_ROWS = 256;
+
+  /** Layers times width, up to which twice those rows cost little memory. */
+  private static final int SMALL_MODEL = 6 * 768;
 
   private static final int MOST_LOGITS = 1 << 24;
 
@@ -82,18 +85,19 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
             + (model.variant().queryKeyNorm() ? 4L : 2L) * model.attentionWidth()
             + 2L * model.keyValueHeads() * model.headWidth()
             + (model.feedForward().gated() ? 3L : 2L) * model.feedForwardWidth();
-    long adapters = 4L * model.layers() * Objects.requireNonNullElse(model.tuning().rank(), 0);
+    long adapters =
+        4L * model.layers() * Vectors.padded(Objects.requireNonNullElse(model.tuning().rank(), 0));
     long rows = (microBatchRows(model) + ROW_STEP - 1L) / ROW_STEP * ROW_STEP;
-    // Two layers more stand for the gradients of activations, and for both ends.
+    // Four layers more stand for the gradients of activations, shared keys, and both ends.
     long scores = 2L * ROW_STEP * Runtime.getRuntime().availableProcessors() * (rows + ROW_STEP);
     long activations =
         scores
-            + rows * ((keptLayers + 2) * layer + adapters)
+            + rows * ((keptLayers + 4) * layer + adapters)
             + Math.min(rows, logitRows(model)) * answers(model);
     return new MemoryNeed(
         work,
         frozen * Float.BYTES,
-        (2 * trained + activations + moreValues) * Float.BYTES,
+        (trained + activations + moreValues) * Float.BYTES,
         heapCopies * trained * Float.BYTES);
   }
 
@@ -102,7 +106,8 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
    * needs no smaller one.
    */
   static int microBatchRows(TransformerConfig model) {
-    return Math.max(LEAST_ROWS, model.contextLength());
+    boolean small = (long) model.layers() * model.width() <= SMALL_MODEL;
+    return Math.max(small ? 2 * LEAST_ROWS : LEAST_ROWS, model.contextLength());
   }
 
   /** Most rows whose logits are in memory at once. */

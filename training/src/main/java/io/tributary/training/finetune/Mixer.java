@@ -10,6 +10,9 @@ sealed interface Mixer permits Attention, Activation {
   /** Writes y. It may change x, which must then stay as it is. */
   void forward(List<Sequence> sequences, Matrix x, Matrix y);
 
-  /** Writes the gradient of x. */
-  void backward(List<Sequence> sequences, Matrix x, Matrix byY, Matrix byX);
+  /**
+   * Writes the gradient of x. An activation function writes y again, which is cheaper than keeping
+   * it.
+   */
+  void backward(List<Sequence> sequences, Matrix x, Matrix y, Matrix byY, Matrix byX);
 }

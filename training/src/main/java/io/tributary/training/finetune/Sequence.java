@@ -3,10 +3,11 @@ package io.tributary.training.finetune;
 /**
  * The tokens of one text in a micro-batch.
  *
- * @param index its place in the whole batch
+ * @param index its place among the texts or examples
  * @param types the token type of each token
  * @param firstRow where it begins among the packed rows
- * @param firstPosition of its first token here: how many {@code past} holds
+ * @param firstPosition of its first token here: how many {@code past} holds; without one, how many
+ *     of the micro-batch's first rows are its beginning too
  * @param past keys and values of a text that is generated; else null
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared

@@ -18,11 +18,19 @@ final class Workspace implements AutoCloseable {
    * One tensor of the model.
    *
    * @param gradient null unless it is trained
+   * @param turned whether it lies (out, in), as most checkpoints have it
    */
-  record Weight(Matrix value, Matrix gradient) {}
+  record Weight(Matrix value, Matrix gradient, boolean turned) {}
 
   final TransformerConfig config;
-  final Products products;
+  Products products;
+
+  /** Rows whose gradient goes to a vector of their own. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Owner(int firstRow, int rows, float[] gradient) {}
+
+  /** Of the rows in the backward pass; empty where all add to one gradient. */
+  List<Owner> owners = List.of();
 
   /** Whether a backward pass follows, so that each layer must keep its activations. */
   boolean training;
@@ -31,29 +39,35 @@ final class Workspace implements AutoCloseable {
   private final FrozenWeights frozen;
   private final Map<String, Weight> weights = new HashMap<>();
   private final Map<String, Matrix> activations = new HashMap<>();
-  private final List<Matrix> frozenAdapters = new ArrayList<>();
+  private final List<Matrix> owned = new ArrayList<>();
+  private final Storage.Borrowed parameters = new Storage.Borrowed();
+  private final Storage.Borrowed gradient = new Storage.Borrowed();
+  private final boolean inPlace;
   private boolean closed;
 
-  Workspace(TransformerConfig config, Products products) {
+  /**
+   * Takes over the products.
+   *
+   * @param inPlace whether parameters are read where the caller has them; else they are copied
+   *     once, and there is no gradient
+   */
+  Workspace(TransformerConfig config, Products products, boolean inPlace) {
     this.config = config;
     this.products = products;
+    this.inPlace = inPlace;
     this.trained = config.layout();
     this.frozen = FrozenWeights.of(config);
     try {
+      for (TensorSpec tensor : trained.tensors()) {
+        weights.put(
+            tensor.name(),
+            inPlace
+                ? new Weight(current(tensor), Matrix.within(gradient, tensor), false)
+                : new Weight(own(tensor), null, false));
+      }
       for (TensorSpec tensor : config.wholeLayout().tensors()) {
-        if (tensor.trainable()) {
-          weights.put(tensor.name(), new Weight(Matrix.allocate(tensor), Matrix.allocate(tensor)));
-        } else if (FrozenAdapters.includes(tensor)) {
-          Matrix down = Matrix.allocate(tensor);
-          frozenAdapters.add(down);
-          float[] values = FrozenAdapters.values(tensor);
-          for (int row = 0; row < down.rows; row++) {
-            down.put(row, values, row * down.columns);
-          }
-          weights.put(tensor.name(), new Weight(down, null));
-        } else {
-          weights.put(tensor.name(), new Weight(frozen.get(tensor.name()), null));
-          products.frozen(frozen.get(tensor.name()));
+        if (!tensor.trainable()) {
+          weights.put(tensor.name(), fixed(tensor));
         }
       }
     } catch (RuntimeException | Error e) {
@@ -62,36 +76,55 @@ final class Workspace implements AutoCloseable {
     }
   }
 
+  private Weight fixed(TensorSpec tensor) {
+    if (FrozenAdapters.includes(tensor)) {
+      Matrix down = own(tensor);
+      down.putAll(FrozenAdapters.values(tensor));
+      return new Weight(down, null, false);
+    }
+    Weight weight = frozen.get(tensor);
+    products.frozen(weight.value());
+    return weight;
+  }
+
+  private Matrix own(TensorSpec tensor) {
+    Matrix matrix = Matrix.allocate(tensor);
+    owned.add(matrix);
+    return matrix;
+  }
+
+  /** A trained tensor's values, which are added to the base's where it has the tensor. */
+  private Matrix current(TensorSpec tensor) {
+    return config.isInBase(tensor.name())
+        ? frozen.get(tensor).value().changedBy(parameters, tensor)
+        : Matrix.within(parameters, tensor);
+  }
+
   /** Null if the model has no such tensor. */
   Weight weight(String name) {
     return weights.get(name);
   }
 
-  /** Takes the trained values, which are added to the base's where it has the tensor. */
-  void load(float[] parameters) {
+  /** Takes the trained values. */
+  void load(float[] values) {
     requireOpen();
-    for (TensorSpec tensor : trained.tensors()) {
-      Matrix value = weights.get(tensor.name()).value();
-      for (int row = 0; row < value.rows; row++) {
-        value.put(row, parameters, (int) tensor.offset() + row * value.columns);
-      }
-      if (config.isInBase(tensor.name())) {
-        value.add(frozen.get(tensor.name()).rows(0, value.rows));
-      }
+    parameters.values = values;
+    if (!inPlace) {
+      trained
+          .tensors()
+          .forEach(tensor -> weights.get(tensor.name()).value().assign(current(tensor)));
     }
   }
 
-  void clearGradient() {
-    trained.tensors().forEach(tensor -> weights.get(tensor.name()).gradient().clear());
+  /** From now on the weights' gradients are added to this vector. */
+  void addTo(float[] vector) {
+    gradient.values = vector;
   }
 
-  void readGradient(float[] into) {
-    for (TensorSpec tensor : trained.tensors()) {
-      Matrix gradient = weights.get(tensor.name()).gradient();
-      for (int row = 0; row < gradient.rows; row++) {
-        gradient.get(row, into, (int) tensor.offset() + row * gradient.columns);
-      }
-    }
+  /** Lets go of the caller's vectors, which may be as large as the base. */
+  void release() {
+    parameters.values = null;
+    gradient.values = null;
   }
 
   /**
@@ -104,7 +137,8 @@ final class Workspace implements AutoCloseable {
 
   /**
    * A matrix that is valid until its name is asked for again. It grows in steps, so that lengths
-   * which creep up do not fragment the memory.
+   * which creep up do not fragment the memory. All rows are aligned alike, so a library computes a
+   * sequence alike wherever it lies.
    */
   Matrix scratch(String name, int rows, int columns) {
     requireOpen();
@@ -116,7 +150,7 @@ final class Workspace implements AutoCloseable {
       known =
           Matrix.allocate(
               (rows + MemoryNeed.ROW_STEP - 1) / MemoryNeed.ROW_STEP * MemoryNeed.ROW_STEP,
-              columns);
+              Vectors.padded(columns));
       activations.put(name, known);
     }
     return known.rows(0, rows).columns(0, columns);
@@ -135,13 +169,7 @@ final class Workspace implements AutoCloseable {
     }
     closed = true;
     activations.values().forEach(Matrix::free);
-    frozenAdapters.forEach(Matrix::free);
-    for (Weight weight : weights.values()) {
-      if (weight.gradient() != null) {
-        weight.value().free();
-        weight.gradient().free();
-      }
-    }
+    owned.forEach(Matrix::free);
     products.close();
     frozen.close();
   }

@@ -16,6 +16,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.kernels.Simd;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
 import io.tributary.training.pretrained.PretrainedModel;
@@ -111,9 +112,9 @@ class FineTuningEngineTest {
       PretrainedModel whole =
           PretrainedImport.read(
               directory.resolve(family), new ImportOptions(null, null, null, 150, false, 0));
-      TokenBatch batch = batch(config, 150, 1, 0, 70, 129);
+      TokenBatch batch = batch(config, 150, 1, 0, 70, 129, 140, 130);
       try (FineTuningEngine ours = new FineTuningEngine(config);
-          SameDiffEngine graph = new SameDiffEngine(whole.config(), 5, true)) {
+          SameDiffEngine graph = new SameDiffEngine(whole.config(), 7, true)) {
         assertClose(
             gradient(ours, InitialWeights.create(config.layout(), 0), batch),
             gradient(graph, whole.weights(), batch),
@@ -240,11 +241,12 @@ class FineTuningEngineTest {
 
   @Test
   void jobsOnOneBaseShareItsWeights() {
-    try (FrozenWeights one = FrozenWeights.of(model("gpt2", "{kind: lora}", ""));
-        FrozenWeights other = FrozenWeights.of(model("gpt2", "{kind: bias-only}", CLASSES))) {
-      assertThat(one.get(ModelTensors.TOKEN_EMBEDDING))
+    try (Workspace one = new Workspace(model("gpt2", "{kind: lora}", ""), Products.open(), false);
+        Workspace other =
+            new Workspace(model("gpt2", "{kind: bias-only}", CLASSES), Products.open(), false)) {
+      assertThat(one.weight(ModelTensors.TOKEN_EMBEDDING).value())
           .isNotNull()
-          .isSameAs(other.get(ModelTensors.TOKEN_EMBEDDING));
+          .isSameAs(other.weight(ModelTensors.TOKEN_EMBEDDING).value());
     }
   }
 
@@ -293,7 +295,7 @@ class FineTuningEngineTest {
     for (int i = 0; i < xs.length; i++) {
       values[i] = (float) xs[i];
     }
-    Vectors.exp(values, values.length);
+    Simd.KERNELS.exp(values, 0, 1, values.length);
     assertThat(
             IntStream.range(0, xs.length)
                 .mapToDouble(i -> Math.abs(values[i] / Math.exp(xs[i]) - 1))

@@ -1,0 +1,39 @@
+package io.tributary.training.engine;
+
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The type of the factors when a processor multiplies by a base model's matrices. Another one gives
+ * other bits.
+ */
+public enum Precision {
+  /**
+   * As {@link #BFLOAT16} where the processor has instructions for it and the model is wide enough
+   * to gain; else as {@link #FLOAT32}.
+   */
+  AUTO,
+  /** No factor is rounded. */
+  FLOAT32,
+  /**
+   * Factors are rounded, and sums are float32; emulated where the processor has no instructions for
+   * it.
+   */
+  BFLOAT16;
+
+  /** The one of this name, in the value of a key or option. */
+  public static Precision of(String key, String word) {
+    return Stream.of(values())
+        .filter(each -> each.toString().equals(word))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    key + " is " + word + " but must be auto, float32 or bfloat16"));
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

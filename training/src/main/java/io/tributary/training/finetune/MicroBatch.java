@@ -1,0 +1,84 @@
+package io.tributary.training.finetune;
+
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.engine.TokenBatch;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Examples that are computed together, one below the other and without padding. */
+final class MicroBatch {
+  /**
+   * Tokens that may be shared, in times the most rows: attention copies their keys for each
+   * sequence.
+   */
+  static final int MOST_SHARED = 2;
+
+  private static final int WORTH_SHARING = 4;
+  final List<Example> examples = new ArrayList<>();
+  final List<Sequence> sequences = new ArrayList<>();
+  private final int mostRows;
+  private final boolean shares;
+  private int rows;
+  private int shared;
+
+  /**
+   * An empty one.
+   *
+   * @param shares whether a beginning that an example has in common with the first one, such as a
+   *     system prompt, is computed once; for causal models
+   */
+  MicroBatch(int mostRows, boolean shares) {
+    this.mostRows = mostRows;
+    this.shares = shares;
+  }
+
+  /** Packs the examples of a batch in their order. */
+  static List<MicroBatch> of(TransformerConfig config, TokenBatch batch, boolean onlyTargets) {
+    List<MicroBatch> all = new ArrayList<>();
+    for (Example example : Example.of(config, batch, onlyTargets)) {
+      while (all.isEmpty() || !all.get(all.size() - 1).add(example)) {
+        all.add(new MicroBatch(MemoryNeed.microBatchRows(config), config.causal()));
+      }
+    }
+    return all;
+  }
+
+  /** Returns false if there is no room; there always is for the first. */
+  boolean add(Example example) {
+    int common = shares && rows > 0 ? example.sharedWith(examples.get(0)) : 0;
+    int from = common < WORTH_SHARING ? 0 : common;
+    int end = example.tokens().length;
+    if (rows > 0 && (rows + end - from > mostRows || shared + from > MOST_SHARED * mostRows)) {
+      return false;
+    }
+    sequences.add(
+        new Sequence(
+            examples.size(),
+            Arrays.copyOfRange(example.tokens(), from, end),
+            Arrays.copyOfRange(example.types(), from, end),
+            rows,
+            from,
+            null));
+    examples.add(example);
+    rows += end - from;
+    shared += from;
+    return true;
+  }
+
+  /** The rows that answer. */
+  int[] askedRows() {
+    return sequences.stream()
+        .flatMapToInt(
+            each ->
+                IntStream.of(examples.get(each.index()).asked())
+                    .map(position -> each.firstRow() + position - each.firstPosition()))
+        .toArray();
+  }
+
+  /** Their slots. */
+  int[] slots() {
+    return examples.stream().flatMapToInt(each -> IntStream.of(each.slots())).toArray();
+  }
+}

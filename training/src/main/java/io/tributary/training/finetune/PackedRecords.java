@@ -1,0 +1,135 @@
+package io.tributary.training.finetune;
+
+import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.finetune.Workspace.Owner;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/**
+ * The gradients of short records for DP-SGD, each by itself but from one pass through the base.
+ *
+ * <p>A record's gradient has the same bits whoever else is there: shared products are {@link
+ * RowwiseProducts}, everything else sees one row or one record, and whether a record is packed
+ * follows from that record alone.
+ */
+public final class PackedRecords {
+  /** A longer record is as fast alone. Its logits always fit into one slice. */
+  private static final int MOST_TOKENS = MemoryNeed.ROW_STEP;
+
+  private static final int MOST_VALUES = 1 << 24;
+  private final Workspace space;
+  private final Backbone backbone;
+  private final Head head;
+  private final float[] parameters;
+  private final List<float[]> gradients = new ArrayList<>();
+  private MicroBatch waiting;
+
+  PackedRecords(Workspace space, Backbone backbone, Head head, float[] parameters) {
+    this.space = space;
+    this.backbone = backbone;
+    this.head = head;
+    this.parameters = parameters;
+    this.waiting = empty();
+  }
+
+  /** Only linear layers know the owners of their rows. */
+  static boolean serve(TransformerConfig config) {
+    return Processor.usesKernels()
+        && config.tuning().kind() == TuningRules.Kind.LORA
+        && config.layout().tensors().stream()
+            .noneMatch(tensor -> tensor.name().endsWith(ModelTensors.gain("")));
+  }
+
+  /**
+   * Keeps a record for {@link #flush}, which it calls first if there is no room. A record that
+   * cannot be computed throws here, and harms no other.
+   *
+   * @param one a batch of one, not to be changed afterwards
+   * @return false if the caller must compute it alone
+   */
+  public boolean offer(TokenBatch one, Consumer<float[]> each) {
+    List<Example> examples = Example.of(space.config, one, true);
+    if (examples.size() != 1 || examples.get(0).tokens().length > MOST_TOKENS) {
+      return false;
+    }
+    Example example = examples.get(0);
+    for (int slot : example.slots()) {
+      Objects.checkIndex(one.target(slot), head.answers());
+    }
+    backbone.prepare(example.types());
+    if ((waiting.examples.size() + 1L) * parameters.length > MOST_VALUES
+        || waiting.slots().length + example.slots().length > MemoryNeed.logitRows(space.config)) {
+      flush(each);
+    }
+    while (!waiting.add(example)) {
+      flush(each);
+    }
+    return true;
+  }
+
+  /** Gives the gradient of each waiting record, in their order; it is valid during that call. */
+  public void flush(Consumer<float[]> each) {
+    MicroBatch micro = waiting;
+    waiting = empty();
+    if (micro.examples.isEmpty()) {
+      return;
+    }
+    Products library = space.products;
+    space.products = new RowwiseProducts(library);
+    try {
+      compute(micro);
+    } finally {
+      space.products = library;
+      space.owners = List.of();
+      space.release();
+    }
+    gradients.subList(0, micro.examples.size()).forEach(each);
+  }
+
+  private void compute(MicroBatch micro) {
+    space.load(parameters);
+    space.training = true;
+    Matrix vectors = backbone.forward(micro.sequences, micro.askedRows());
+    Matrix logits = head.forward(vectors);
+    List<Owner> ofAnswers = new ArrayList<>();
+    List<Owner> ofTokens = new ArrayList<>();
+    int answers = 0;
+    for (Sequence sequence : micro.sequences) {
+      Example example = micro.examples.get(sequence.index());
+      float[] gradient = cleared(sequence.index());
+      int count = example.slots().length;
+      double unusedLoss =
+          Losses.sumAndGradient(
+              space.config.head(),
+              logits.rows(answers, count),
+              example.batch(),
+              example.slots(),
+              1f / example.batch().targetCount());
+      ofAnswers.add(new Owner(answers, count, gradient));
+      ofTokens.add(new Owner(sequence.firstRow(), sequence.tokens().length, gradient));
+      answers += count;
+    }
+    Matrix byVectors = space.scratch("by-vectors", vectors.rows, vectors.columns);
+    space.owners = ofAnswers;
+    head.backward(logits, byVectors);
+    backbone.backward(micro.sequences, byVectors, ofTokens);
+  }
+
+  private float[] cleared(int index) {
+    if (index == gradients.size()) {
+      gradients.add(new float[parameters.length]);
+    }
+    Arrays.fill(gradients.get(index), 0);
+    return gradients.get(index);
+  }
+
+  private MicroBatch empty() {
+    return new MicroBatch(MemoryNeed.microBatchRows(space.config), false);
+  }
+}

@@ -1,0 +1,92 @@
+package io.tributary.training.finetune;
+
+import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.engine.Precision;
+import io.tributary.training.kernels.Simd;
+
+/** How this machine computes a model with a base. */
+public final class Processor {
+  /** The least width of a model at which bfloat16 is chosen unasked. */
+  private static final int WORTH_ROUNDING = 256;
+
+  private Processor() {}
+
+  /** Whether this installation has DL4J's backend for CUDA. Loads nothing. */
+  public static boolean builtForCuda() {
+    return Processor.class.getResource("/org/nd4j/linalg/jcublas/JCublasBackend.class") != null;
+  }
+
+  /** Whether the kernels of the Vector API have a part in products. */
+  static boolean usesKernels() {
+    return !builtForCuda() && Simd.available();
+  }
+
+  static boolean hasOneDnn() {
+    return Library.LOADS;
+  }
+
+  /** Whether the processor multiplies bfloat16, and has done so rightly in a trial. */
+  public static boolean hasBfloat16() {
+    return Bfloat16.WORKS;
+  }
+
+  /** The products for a model of this width. A GPU computes in float32. */
+  static Products products(Precision precision, int width) {
+    Products plain = Products.open();
+    if (!rounds(precision, width)) {
+      return plain;
+    }
+    return hasBfloat16()
+        ? new Bfloat16Products(plain, OneDnn::matmul)
+        : Bfloat16Products.emulated(plain);
+  }
+
+  private static boolean rounds(Precision precision, int width) {
+    return switch (precision) {
+      case AUTO -> width >= WORTH_ROUNDING && hasBfloat16();
+      case FLOAT32 -> false;
+      case BFLOAT16 -> !builtForCuda();
+    };
+  }
+
+  /** What computes, in a few words. */
+  public static String describe(Precision precision) {
+    return "%s, %s, %s"
+        .formatted(
+            builtForCuda() ? "CUDA" : hasOneDnn() ? "oneDNN" : "OpenBLAS",
+            Simd.available() ? "Vector API" : "plain loops",
+            !rounds(precision, WORTH_ROUNDING)
+                ? "float32"
+                : hasBfloat16() ? "bfloat16" : "emulated bfloat16");
+  }
+
+  /** The best rate of a product whose factors stay in the caches, in operations a second. */
+  public static double peakFlops(int threads, Precision precision) {
+    int before = ComputeThreads.count();
+    ComputeThreads.useInJava(threads);
+    try (Products products = products(precision, WORTH_ROUNDING)) {
+      return TrialProduct.bestRate(products, threads);
+    } finally {
+      ComputeThreads.useInJava(before);
+    }
+  }
+
+  private static final class Library {
+    static final boolean LOADS = loads();
+
+    private static boolean loads() {
+      try {
+        return !builtForCuda()
+            && !"false".equals(System.getProperty("tributary.onednn"))
+            && OneDnn.hasAvx2();
+      } catch (LinkageError e) {
+        return false; // another platform, or a build that has left it out
+      }
+    }
+  }
+
+  private static final class Bfloat16 {
+    static final boolean WORKS =
+        hasOneDnn() && OneDnn.hasBfloat16() && TrialProduct.roundsRightly(OneDnn::matmul);
+  }
+}

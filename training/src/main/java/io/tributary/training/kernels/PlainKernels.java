@@ -1,0 +1,162 @@
+package io.tributary.training.kernels;
+
+/** For any Java and processor, and for lengths that do not fill a vector. */
+class PlainKernels implements Kernels {
+  @Override
+  public int panelWidth() {
+    return 16;
+  }
+
+  @Override
+  public void tile(float[][] a, int row, float[] panel, int depth, float[][] c, int column) {
+    int width = panelWidth();
+    for (int i = row; i < row + TILE_ROWS; i++) {
+      for (int j = 0; j < width; j++) {
+        float sum = c[i][column + j];
+        for (int k = 0; k < depth; k++) {
+          sum = Math.fma(a[i][k], panel[k * width + j], sum);
+        }
+        c[i][column + j] = sum;
+      }
+    }
+  }
+
+  @Override
+  public void spread(float[] values, float[][] panels, int count, int k) {
+    int width = panelWidth();
+    for (int p = 0; p < count; p++) {
+      System.arraycopy(values, p * width, panels[p], k * width, width);
+    }
+  }
+
+  /**
+   * In double, because a vocabulary has many small terms; four at a time, so that additions need
+   * not wait for each other.
+   */
+  @Override
+  public double sum(float[] x, int n) {
+    double sum = 0;
+    int i = 0;
+    for (; i < n - 3; i += 4) {
+      sum += (x[i] + x[i + 1]) + (x[i + 2] + x[i + 3]);
+    }
+    for (; i < n; i++) {
+      sum += x[i];
+    }
+    return sum;
+  }
+
+  @Override
+  public float dot(float[] x, float[] y, int n) {
+    float sum = 0;
+    int i = 0;
+    for (; i < n - 3; i += 4) {
+      sum += (x[i] * y[i] + x[i + 1] * y[i + 1]) + (x[i + 2] * y[i + 2] + x[i + 3] * y[i + 3]);
+    }
+    for (; i < n; i++) {
+      sum += x[i] * y[i];
+    }
+    return sum;
+  }
+
+  /** x = (x − shift) · scale. */
+  @Override
+  public void shiftAndScale(float[] x, float shift, float scale, int n) {
+    for (int i = 0; i < n; i++) {
+      x[i] = (x[i] - shift) * scale;
+    }
+  }
+
+  /**
+   * By products alone: a series gives y = e^(x/128) − 1, y·(y + 2) doubles that exponent three
+   * times without losing small values, and four squares do the rest.
+   */
+  @Override
+  public void exp(float[] x, float shift, float scale, int n) {
+    shiftAndScale(x, shift, scale, n);
+    for (int i = 0; i < n; i++) {
+      x[i] = Math.max(-EDGE, Math.min(EDGE, x[i]));
+    }
+    for (int i = 0; i < n; i++) {
+      float t = x[i] * (1f / 128);
+      x[i] =
+          t * (1 + t * (1f / 2 + t * (1f / 6 + t * (1f / 24 + t * (1f / 120 + t * (1f / 720))))));
+    }
+    for (int i = 0; i < n; i++) {
+      float y = x[i];
+      y *= y + 2;
+      y *= y + 2;
+      y = y * (y + 2) + 1;
+      y *= y;
+      y *= y;
+      y *= y;
+      x[i] = y * y;
+    }
+  }
+
+  @Override
+  public float max(float[] x, int n) {
+    float largest = x[0];
+    for (int i = 1; i < n; i++) {
+      if (x[i] > largest) {
+        largest = x[i];
+      }
+    }
+    return largest;
+  }
+
+  @Override
+  public void dots(float[] x, NativeRows rows, float[] into) {
+    for (int row = 0; row < rows.count(); row++) {
+      int at = rows.first() + row * rows.step();
+      float sum = 0;
+      for (int i = 0; i < x.length; i++) {
+        sum +=
+            x[i]
+                * (rows.bfloat16()
+                    ? widened(rows.memory().getShort(at + 2 * i))
+                    : rows.memory().getFloat(at + 4 * i));
+      }
+      into[row] = sum;
+    }
+  }
+
+  @Override
+  public void add(float[] x, int at, float[] y, int from, int n) {
+    for (int i = 0; i < n; i++) {
+      x[at + i] += y[from + i];
+    }
+  }
+
+  @Override
+  public void widen(short[] bits, float[] into, int at, int n) {
+    for (int i = 0; i < n; i++) {
+      into[at + i] = widened(bits[i]);
+    }
+  }
+
+  @Override
+  public void narrow(float[] values, int from, short[] bits, int n) {
+    for (int i = 0; i < n; i++) {
+      bits[i] = narrowed(values[from + i]);
+    }
+  }
+
+  static float widened(short bits) {
+    return Float.intBitsToFloat(bits << 16);
+  }
+
+  static short narrowed(float value) {
+    int bits = Float.floatToIntBits(value); // one NaN for all, which rounding leaves a NaN
+    return (short) ((bits + 0x7fff + ((bits >>> 16) & 1)) >>> 16);
+  }
+
+  /** The sum of a vector's lanes, in a fixed order. */
+  static float total(float[] lanes, int at, int count) {
+    float sum = 0;
+    for (int i = 0; i < count; i += 4) {
+      sum += (lanes[at + i] + lanes[at + i + 1]) + (lanes[at + i + 2] + lanes[at + i + 3]);
+    }
+    return sum;
+  }
+}

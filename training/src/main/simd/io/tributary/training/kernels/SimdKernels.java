@@ -1,0 +1,315 @@
+package io.tributary.training.kernels;
+
+import static jdk.incubator.vector.FloatVector.broadcast;
+import static jdk.incubator.vector.FloatVector.fromArray;
+import static jdk.incubator.vector.VectorOperators.I2S;
+import static jdk.incubator.vector.VectorOperators.LSHL;
+import static jdk.incubator.vector.VectorOperators.LSHR;
+import static jdk.incubator.vector.VectorOperators.S2I;
+
+import java.util.Objects;
+import jdk.incubator.vector.FloatVector;
+import jdk.incubator.vector.IntVector;
+import jdk.incubator.vector.ShortVector;
+import jdk.incubator.vector.VectorShape;
+import jdk.incubator.vector.VectorSpecies;
+
+/**
+ * The kernels in the Vector API; {@link Simd} loads them by name.
+ *
+ * <p>Two rules explain the repetitions. No vector is passed to a method of ours: unless that is
+ * inlined, each vector becomes an object. And the API's own sums and exponentials are not used:
+ * their bits may change when the method is compiled.
+ */
+final class SimdKernels extends PlainKernels {
+  private static final VectorSpecies<Float> FLOATS = FloatVector.SPECIES_PREFERRED;
+  private static final VectorSpecies<Integer> INTS = IntVector.SPECIES_PREFERRED;
+  private static final VectorSpecies<Short> SHORTS =
+      VectorSpecies.of(short.class, VectorShape.forBitSize(FLOATS.vectorBitSize() / 2));
+  private static final int LANES = FLOATS.length();
+  private static final int WIDTH = 2 * LANES;
+
+  /** Values that are added as floats before their sum joins a double. */
+  private static final int RUN = 512;
+
+  /** Adding it rounds to a whole number, and leaves that as a biased exponent in the low bits. */
+  private static final float ROUNDER = 0x1.8p23f + 127;
+
+  private static final float LOG2_E = 1.442695f;
+  private static final float LN2_HIGH = 0x1.63p-1f;
+  private static final float LN2_LOW = (float) (StrictMath.log(2) - LN2_HIGH);
+
+  /**
+   * Fails now, and not in the middle of a task, on a Java that reads native memory in yet another
+   * way.
+   */
+  SimdKernels() {
+    Objects.requireNonNull(NativeVectors.LOAD);
+  }
+
+  @Override
+  public int panelWidth() {
+    return WIDTH;
+  }
+
+  /**
+   * The loop fills all registers of AVX2. With one more float alive across it, or on Java 25
+   * without reading the panel a row ahead, a sum goes to the stack and the speed halves.
+   */
+  @Override
+  public void tile(float[][] a, int row, float[] panel, int depth, float[][] c, int column) {
+    float[] a0 = a[row];
+    float[] a1 = a[row + 1];
+    float[] a2 = a[row + 2];
+    float[] a3 = a[row + 3];
+    float[] a4 = a[row + 4];
+    float[] a5 = a[row + 5];
+    FloatVector left0 = fromArray(FLOATS, c[row], column);
+    FloatVector right0 = fromArray(FLOATS, c[row], column + LANES);
+    FloatVector left1 = fromArray(FLOATS, c[row + 1], column);
+    FloatVector right1 = fromArray(FLOATS, c[row + 1], column + LANES);
+    FloatVector left2 = fromArray(FLOATS, c[row + 2], column);
+    FloatVector right2 = fromArray(FLOATS, c[row + 2], column + LANES);
+    FloatVector left3 = fromArray(FLOATS, c[row + 3], column);
+    FloatVector right3 = fromArray(FLOATS, c[row + 3], column + LANES);
+    FloatVector left4 = fromArray(FLOATS, c[row + 4], column);
+    FloatVector right4 = fromArray(FLOATS, c[row + 4], column + LANES);
+    FloatVector left5 = fromArray(FLOATS, c[row + 5], column);
+    FloatVector right5 = fromArray(FLOATS, c[row + 5], column + LANES);
+    FloatVector left = fromArray(FLOATS, panel, 0);
+    FloatVector right = fromArray(FLOATS, panel, LANES);
+    for (int k = 0; k < depth; k++) {
+      FloatVector x = broadcast(FLOATS, a0[k]);
+      left0 = x.fma(left, left0);
+      right0 = x.fma(right, right0);
+      x = broadcast(FLOATS, a1[k]);
+      left1 = x.fma(left, left1);
+      right1 = x.fma(right, right1);
+      x = broadcast(FLOATS, a2[k]);
+      left2 = x.fma(left, left2);
+      right2 = x.fma(right, right2);
+      x = broadcast(FLOATS, a3[k]);
+      left3 = x.fma(left, left3);
+      right3 = x.fma(right, right3);
+      x = broadcast(FLOATS, a4[k]);
+      left4 = x.fma(left, left4);
+      right4 = x.fma(right, right4);
+      x = broadcast(FLOATS, a5[k]);
+      left5 = x.fma(left, left5);
+      right5 = x.fma(right, right5);
+      left = fromArray(FLOATS, panel, k * WIDTH + WIDTH);
+      right = fromArray(FLOATS, panel, k * WIDTH + WIDTH + LANES);
+    }
+    left0.intoArray(c[row], column);
+    right0.intoArray(c[row], column + LANES);
+    left1.intoArray(c[row + 1], column);
+    right1.intoArray(c[row + 1], column + LANES);
+    left2.intoArray(c[row + 2], column);
+    right2.intoArray(c[row + 2], column + LANES);
+    left3.intoArray(c[row + 3], column);
+    right3.intoArray(c[row + 3], column + LANES);
+    left4.intoArray(c[row + 4], column);
+    right4.intoArray(c[row + 4], column + LANES);
+    left5.intoArray(c[row + 5], column);
+    right5.intoArray(c[row + 5], column + LANES);
+  }
+
+  @Override
+  public void spread(float[] values, float[][] panels, int count, int k) {
+    for (int p = 0; p < count; p++) {
+      float[] panel = panels[p];
+      fromArray(FLOATS, values, p * WIDTH).intoArray(panel, k * WIDTH);
+      fromArray(FLOATS, values, p * WIDTH + LANES).intoArray(panel, k * WIDTH + LANES);
+    }
+  }
+
+  @Override
+  public double sum(float[] x, int n) {
+    int whole = n & -LANES;
+    float[] lanes = new float[LANES];
+    double sum = 0;
+    for (int first = 0; first < whole; first += RUN) {
+      FloatVector sums = FloatVector.zero(FLOATS);
+      for (int i = first, end = Math.min(whole, first + RUN); i < end; i += LANES) {
+        sums = sums.add(fromArray(FLOATS, x, i));
+      }
+      sums.intoArray(lanes, 0);
+      sum += total(lanes, 0, LANES);
+    }
+    for (int i = whole; i < n; i++) {
+      sum += x[i];
+    }
+    return sum;
+  }
+
+  @Override
+  public float max(float[] x, int n) {
+    int whole = n & -LANES;
+    if (n < 2 * WIDTH) {
+      return super.max(x, n);
+    }
+    FloatVector largest = fromArray(FLOATS, x, n - LANES);
+    for (int i = 0; i < whole; i += LANES) {
+      FloatVector next = fromArray(FLOATS, x, i);
+      largest = largest.blend(next, largest.lt(next));
+    }
+    return super.max(largest.toArray(), LANES);
+  }
+
+  @Override
+  public float dot(float[] x, float[] y, int n) {
+    FloatVector even = FloatVector.zero(FLOATS);
+    FloatVector odd = even;
+    int end = n & -WIDTH;
+    for (int i = 0; i < end; i += WIDTH) {
+      even = fromArray(FLOATS, x, i).fma(fromArray(FLOATS, y, i), even);
+      odd = fromArray(FLOATS, x, i + LANES).fma(fromArray(FLOATS, y, i + LANES), odd);
+    }
+    float sum = total(even.add(odd).toArray(), 0, LANES);
+    for (int i = end; i < n; i++) {
+      sum += x[i] * y[i];
+    }
+    return sum;
+  }
+
+  @Override
+  public void dots(float[] x, NativeRows rows, float[] into) {
+    int words = rows.bfloat16() ? x.length / 2 : x.length;
+    if (x.length % (rows.bfloat16() ? WIDTH : LANES) != 0 || rows.count() < 4) {
+      super.dots(x, rows, into);
+      return;
+    }
+    float[] low = new float[words];
+    float[] high = rows.bfloat16() ? new float[words] : x;
+    for (int i = 0; rows.bfloat16() && i < words; i++) {
+      low[i] = x[2 * i];
+      high[i] = x[2 * i + 1];
+    }
+    float[] lanes = new float[4 * LANES];
+    int quarter = rows.count() / 4; // four streams far apart are fetched faster than one
+    try {
+      Object memory = (Object) NativeVectors.VIEW.invokeExact(rows.memory());
+      for (int row = 0; row < rows.count() - 3 * quarter; row++) {
+        fourDots(
+            low,
+            high,
+            memory,
+            rows.first() + row * rows.step(),
+            quarter * rows.step(),
+            rows.bfloat16() ? 16 : 0,
+            lanes);
+        for (int i = 0; i < 4; i++) {
+          into[row + i * quarter] = total(lanes, i * LANES, LANES);
+        }
+      }
+    } catch (RuntimeException | Error e) {
+      throw e;
+    } catch (Throwable e) {
+      throw new IllegalStateException("native memory cannot be read", e);
+    }
+  }
+
+  /** A word holds two bfloat16 values, or with the shift 0 one float, whose low factor is 0. */
+  private static void fourDots(
+      float[] low, float[] high, Object memory, int first, int apart, int shift, float[] lanes)
+      throws Throwable {
+    IntVector upper = IntVector.broadcast(INTS, -1 << shift);
+    FloatVector sum0 = FloatVector.zero(FLOATS);
+    FloatVector sum1 = FloatVector.zero(FLOATS);
+    FloatVector sum2 = FloatVector.zero(FLOATS);
+    FloatVector sum3 = FloatVector.zero(FLOATS);
+    for (int i = 0; i < low.length; i += LANES) {
+      int at = first + Integer.BYTES * i;
+      FloatVector a = fromArray(FLOATS, low, i);
+      FloatVector b = fromArray(FLOATS, high, i);
+      IntVector words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at);
+      sum0 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum0);
+      sum0 = words.and(upper).reinterpretAsFloats().fma(b, sum0);
+      words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + apart);
+      sum1 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum1);
+      sum1 = words.and(upper).reinterpretAsFloats().fma(b, sum1);
+      words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + 2 * apart);
+      sum2 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum2);
+      sum2 = words.and(upper).reinterpretAsFloats().fma(b, sum2);
+      words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + 3 * apart);
+      sum3 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum3);
+      sum3 = words.and(upper).reinterpretAsFloats().fma(b, sum3);
+    }
+    sum0.intoArray(lanes, 0);
+    sum1.intoArray(lanes, LANES);
+    sum2.intoArray(lanes, 2 * LANES);
+    sum3.intoArray(lanes, 3 * LANES);
+  }
+
+  /** As 2^k · e^r for t = k · ln 2 + r, where r is small enough for a short series. */
+  @Override
+  public void exp(float[] x, float shift, float scale, int n) {
+    int whole = n & -LANES;
+    for (int i = 0; i < whole; i += LANES) {
+      FloatVector t = fromArray(FLOATS, x, i).sub(shift).mul(scale);
+      t = t.blend(-EDGE, t.lt(-EDGE)).blend(EDGE, broadcast(FLOATS, EDGE).lt(t));
+      FloatVector biased = t.fma(LOG2_E, ROUNDER);
+      FloatVector k = biased.sub(ROUNDER);
+      FloatVector r = k.fma(broadcast(FLOATS, -LN2_LOW), k.fma(broadcast(FLOATS, -LN2_HIGH), t));
+      r.fma(1f / 720, 1f / 120)
+          .fma(r, broadcast(FLOATS, 1f / 24))
+          .fma(r, broadcast(FLOATS, 1f / 6))
+          .fma(r, broadcast(FLOATS, 1f / 2))
+          .fma(r, broadcast(FLOATS, 1f))
+          .fma(r, broadcast(FLOATS, 1f))
+          .mul(biased.reinterpretAsInts().lanewise(LSHL, 23).reinterpretAsFloats())
+          .intoArray(x, i);
+    }
+    for (int i = whole; i < n; i++) {
+      x[i] = (float) StrictMath.exp(Math.max(-EDGE, Math.min(EDGE, (x[i] - shift) * scale)));
+    }
+  }
+
+  @Override
+  public void shiftAndScale(float[] x, float shift, float scale, int n) {
+    int whole = n & -LANES;
+    for (int i = 0; i < whole; i += LANES) {
+      fromArray(FLOATS, x, i).sub(shift).mul(scale).intoArray(x, i);
+    }
+    for (int i = whole; i < n; i++) {
+      x[i] = (x[i] - shift) * scale;
+    }
+  }
+
+  @Override
+  public void add(float[] x, int at, float[] y, int from, int n) {
+    int whole = n & -LANES;
+    for (int i = 0; i < whole; i += LANES) {
+      fromArray(FLOATS, x, at + i).add(fromArray(FLOATS, y, from + i)).intoArray(x, at + i);
+    }
+    super.add(x, at + whole, y, from + whole, n - whole);
+  }
+
+  @Override
+  public void widen(short[] bits, float[] into, int at, int n) {
+    int whole = n & -LANES;
+    for (int i = 0; i < whole; i += LANES) {
+      ((IntVector) ShortVector.fromArray(SHORTS, bits, i).convertShape(S2I, INTS, 0))
+          .lanewise(LSHL, 16)
+          .reinterpretAsFloats()
+          .intoArray(into, at + i);
+    }
+    for (int i = whole; i < n; i++) {
+      into[at + i] = widened(bits[i]);
+    }
+  }
+
+  @Override
+  public void narrow(float[] values, int from, short[] bits, int n) {
+    int whole = n & -LANES;
+    for (int i = 0; i < whole; i += LANES) {
+      FloatVector x = fromArray(FLOATS, values, from + i);
+      IntVector all = broadcast(FLOATS, Float.NaN).blend(x, x.eq(x)).reinterpretAsInts();
+      IntVector rounded = all.lanewise(LSHR, 16).and(1).add(0x7fff).add(all).lanewise(LSHR, 16);
+      ((ShortVector) rounded.convertShape(I2S, SHORTS, 0)).intoArray(bits, i);
+    }
+    for (int i = whole; i < n; i++) {
+      bits[i] = narrowed(values[from + i]);
+    }
+  }
+}
