@@ -94,7 +94,7 @@ final class TransformerLayout {
     }
     if (count[0] > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
-          ("the model would have %s parameters but at most %s are possible: %s")
+          "the model would have %s parameters but at most %s are possible: %s"
               .formatted(
                   (long) count[0],
                   Integer.MAX_VALUE,
