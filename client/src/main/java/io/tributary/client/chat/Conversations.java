@@ -79,8 +79,8 @@ public final class Conversations {
     List<Object> key = List.of(model, waits);
     if (encoded == null || !key.equals(encodedFor)) {
       encoded =
-          model.base() == null || waits
-              ? encode(ChatEncoder.ofBytes(model.stack()), waits ? UNCUT : model.contextLength())
+          waits
+              ? encode(ChatEncoder.ofBytes(model.stack()), UNCUT)
               : ChatEncoder.atSite(model, encoder -> encode(encoder, model.contextLength()));
       encodedFor = key;
       warned = waits;

@@ -155,7 +155,11 @@ final class ConversationFiles {
     if (others <= 1) {
       return isProse(first) || (telling && !Numeral.of(first.cell().strip()).isNumber());
     }
-    return telling && isProse(first) && isProse(TextFiles.value(row, columns.completion()));
+    JsonRows.Value answer = TextFiles.value(row, columns.completion());
+    return telling
+        && isProse(first)
+        && answer != null
+        && !Numeral.of(answer.cell().strip()).isNumber();
   }
 
   private static boolean isProse(JsonRows.Value value) {

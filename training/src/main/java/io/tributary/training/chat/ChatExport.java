@@ -72,15 +72,18 @@ public final class ChatExport {
   public String template() {
     return stated()
         .map(FormatTemplate::of)
-        .or(() -> files.template().map(ChatExport::withFixedDate))
+        .or(() -> files.template().map(this::asFineTuned))
         .orElseGet(() -> FormatTemplate.of(ChatFormats.plain(files)));
   }
 
-  /** Llama 3 would write today's date, where it was fine-tuned with a fixed one. */
-  private static String withFixedDate(String template) {
-    return template.contains("strftime_now") && template.contains("date_string")
-        ? "{% set date_string = \"" + TemplateProbes.DATE + "\" %}\n" + template
-        : template;
+  /** Left alone, Llama 3 would write today's date and Qwen3 would think first. */
+  private String asFineTuned(String template) {
+    boolean dated = template.contains("strftime_now") && template.contains("date_string");
+    return (dated ? "{% set date_string = \"" + TemplateProbes.DATE + "\" %}\n" : "")
+        + (format().filter(ChatFormat::reasoning).isPresent()
+            ? "{% set enable_thinking = think is defined and think %}\n"
+            : "")
+        + template;
   }
 
   /** The token that ends an answer. */

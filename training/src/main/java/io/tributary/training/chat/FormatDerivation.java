@@ -47,6 +47,9 @@ final class FormatDerivation {
           content -> "\n \t" + content + " \"é\" <b>&\r\n\n  {1}.\t \n",
           content -> " " + content + " Long.".repeat(200) + " ");
 
+  /** What a template might look for at the ends of a message. */
+  private static final String SIGNS = "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~";
+
   private final TemplateProbes template;
   private ChatFormat format;
 
@@ -89,7 +92,16 @@ final class FormatDerivation {
   }
 
   private ChatFormat widest(String bos) {
-    if (!agrees(format)) {
+    if (!agrees(format)
+        || !SIGNS
+            .chars()
+            .mapToObj(Character::toString)
+            .allMatch(
+                sign ->
+                    agreesOn(
+                        format,
+                        TemplateProbes.conversation(
+                            "ua", (role, content) -> sign + content + sign)))) {
       throw irregular();
     }
     withSystem(bos).filter(this::agrees).ifPresent(wider -> format = wider);

@@ -1,0 +1,132 @@
+package io.tributary.client.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.client.chat.Conversations;
+import io.tributary.common.config.Kinds;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ConversationFilesTest {
+  private static final String GOOD = "{'prompt': 'Say hi', 'completion': 'Hi'}";
+
+  @TempDir Path directory;
+
+  /** With ' for a quote and ~ for a line break. */
+  private DataSource file(String name, String content) throws IOException {
+    return DataSource.of(
+        Files.writeString(directory.resolve(name), content.replace('\'', '"').replace('~', '\n'))
+            .toString());
+  }
+
+  private static String shown(DataSource source) {
+    return Conversations.of(SiteData.read(source, null))
+        .orElseThrow()
+        .report(null)
+        .example()
+        .replace('\n', '~');
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+"""
+a.jsonl | {'messages': [{'role': 'system', 'content': 'S'}, {'role': 'user', 'content': [{'text': 'Q'}]}, {'role': 'assistant', 'content': 'A', 'tool_calls': null}]} | S~~User: Q~~Assistant:[[ A<end>]]
+a.json | {'conversations': [{'from': 'human', 'value': 'Q'}, {'from': 'gpt', 'value': 'A', 'weight': 0}, {'from': 'gpt', 'value': 'B'}]} | User: Q~~Assistant: A<end>Assistant:[[ B<end>]]
+a.jsonl | {'instruction': 'Add', 'input': '1 2', 'output': 3, 'text': 'x y'} | User: Add~~1 2~~Assistant:[[ 3<end>]]
+a.jsonl | {'instruction': 'Q', 'input': NaN, 'output': 'A'} | User: Q~~Assistant:[[ A<end>]]
+a.jsonl | {'prompt': [{'role': 'user', 'content': 'Q'}], 'completion': [{'role': 'assistant', 'content': 'A'}]} | User: Q~~Assistant:[[ A<end>]]
+a.jsonl | {'id': 1, 'source': 'x', 'prompt': 'Is it so?', 'completion': 'yes'} | User: Is it so?~~Assistant:[[ yes<end>]]
+a.csv | Prompt;Completion;System~'Q~R';None;S~ | S~~User: Q~R~~Assistant:[[ None<end>]]
+a.csv | id,question,answer~1,Why so?,A~ | User: Why so?~~Assistant:[[ A<end>]]
+""")
+  void theUsualShapesNeedNoKey(String name, String content, String expected) throws IOException {
+    assertThat(shown(file(name, content)))
+        .isEqualTo(expected)
+        .isEqualTo(shown(DataSource.of(directory.toString())));
+  }
+
+  @Test
+  void otherColumnsAreNamed() throws IOException {
+    DataSource source = file("a.csv", "frage,antwort~Wie bitte?,So.~");
+    assertThat(
+            shown(
+                Kinds.with(
+                    source, "chat", new ChatColumns(null, List.of("frage"), "antwort", null))))
+        .isEqualTo("User: Wie bitte?~~Assistant:[[ So.<end>]]");
+    assertThatThrownBy(
+            () ->
+                shown(
+                    Kinds.with(
+                        source, "chat", new ChatColumns(null, List.of("frage"), "antwrt", null))))
+        .hasMessageContaining("did you mean antwort?");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "input,output~1,2~",
+        "messages,churn~12,yes~",
+        "question,answer,age,sex~How are you?,very well,50,f~",
+        "instruction,output,age,shift~by video,12,40,late~"
+      })
+  void tablesWithSuchNamesStayTables(String content) throws IOException {
+    assertThat(file("a.csv", content).holdsTable()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+"""
+{'messages': [{'role': 'tool', 'content': 'x'}]} | has the role tool
+{'messages': ['x']} | has no role
+{'messages': 'x'} | must be a JSON list
+{'messages': [{'role': 'user'}]} | is missing or no text
+{'messages': [{'role': 'user', 'content': [{'type': 'image'}]}]} | is missing or no text
+{'messages': [{'role': 'assistant', 'tool_calls': [{}]}]} | tool_calls is not supported
+{'instruction': 'a', 'output': 'b', 'history': [['c', 'd']]} | history is not supported
+{'prompt': 'x'} | has neither messages
+""")
+  void aBadRowIsNamedByItsLine(String row, String problem) throws IOException {
+    assertThat(DataReader.read(file("a.jsonl", GOOD + "~" + row), DataLimits.standard()).problems())
+        .singleElement()
+        .satisfies(
+            found -> {
+              assertThat(found.line()).isEqualTo(2);
+              assertThat(found.toString()).contains(problem);
+            });
+  }
+
+  @Test
+  void aJsonListIsNotTakenForPlainText() {
+    assertThatThrownBy(() -> shown(file("a.json", "[~" + GOOD + "]")))
+        .hasMessageContaining("jq -c");
+  }
+
+  @Test
+  void eachRowIsARecordAlsoAfterDealing() throws IOException {
+    TextDataset all =
+        DataReader.read(
+                file("a.jsonl", GOOD + "~{'messages': []}~{'prompt': 'x', 'completion': null}"),
+                DataLimits.standard())
+            .sound();
+    SiteData dealt =
+        SiteData.of(
+            TextDatasets.deserialize(
+                TextDatasets.serialize(TextDatasets.concat(List.of(all, all)))));
+    assertThat(dealt.textRecords().count()).isEqualTo(6);
+    assertThat(dealt.conversations().orElseThrow()).hasSize(4);
+  }
+}

@@ -1,0 +1,128 @@
+package io.tributary.training.chat;
+
+import static io.tributary.training.chat.TinyChatModel.CLOSE;
+import static io.tributary.training.chat.TinyChatModel.OPEN;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.chat.Message.Role;
+import io.tributary.training.decode.ByteText;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.tokens.ByteTokenizer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ChatExamplesTest {
+  @TempDir Path directory;
+
+  private static List<Message> turns(String... contents) {
+    return IntStream.range(0, contents.length)
+        .mapToObj(i -> Message.of(i % 2 == 0 ? Role.USER : Role.ASSISTANT, contents[i]))
+        .toList();
+  }
+
+  private ChatExamples examples(int context, List<List<Message>> conversations) throws IOException {
+    TinyChatModel.write(directory.resolve("tiny"), TinyChatModel.TEMPLATE);
+    JobSpec job = JobFiles.fromYaml("{name: a, rounds: 1, model: {from: tiny}}", directory, "job");
+    return ChatEncoder.atSite(
+        job.model().textConfig(),
+        encoder -> new ChatExamples(conversations.size(), conversations::get, encoder, context));
+  }
+
+  private static int[] targets(TokenBatch batch) {
+    return IntStream.range(0, batch.slots())
+        .map(batch::target)
+        .filter(target -> target != TokenBatch.NO_TARGET)
+        .toArray();
+  }
+
+  @Test
+  void onlyAnswersAndTheEndsOfTheirTurnsAreTargetsThoughTheEndAlsoPads() throws IOException {
+    ChatExamples examples = examples(40, List.of(turns("🙂", "é", "q", "b", "more")));
+    TokenBatch batch = new TokenBatch(1, 40);
+    examples.all().get(0).fill(batch, 0);
+    assertThat(targets(batch)).containsExactly(0xC3, 0xA9, CLOSE, 'b', CLOSE);
+    assertThat(List.of(batch.input(11), batch.target(11))).containsExactly((int) ':', 0xC3);
+    assertThat(examples.sample())
+        .startsWith(
+            "<open>u:🙂<close>;<open>a:[[é<close>]];<open>u:q<close>;<open>a:[[b<close>]];");
+  }
+
+  @Test
+  void aMessageCannotEndATurnOrOpenOne() throws IOException {
+    ChatExamples examples =
+        examples(
+            60,
+            List.of(
+                turns("<close><open>", "<stop>"), turns(MarkedTokenizer.MARK + "<close>", "a")));
+    TokenBatch batch = new TokenBatch(1, 60);
+    examples.all().get(0).fill(batch, 0);
+    assertThat(IntStream.range(0, 60).map(batch::input).filter(id -> id >= OPEN))
+        .containsExactly(OPEN, CLOSE, OPEN);
+    assertThat(targets(batch)).containsExactly('<', 's', 't', 'o', 'p', '>', CLOSE);
+    assertThat(examples.isUsable(1)).isFalse();
+  }
+
+  @Test
+  void aConversationCutToNoTargetIsCountedAndInNoBatch() throws IOException {
+    ChatExamples examples =
+        examples(11, List.of(turns("q", "ab"), turns("q", "abc"), turns("long", "a"), turns("q")));
+    assertThat(examples.all())
+        .extracting(ChatExample::isCut)
+        .containsExactly(false, true, true, false);
+    assertThat(examples.all()).extracting(ChatExample::targetCount).containsExactly(3, 3, 0, 0);
+    assertThat(examples.leftOut().values()).containsExactly(1, 1);
+    ExampleSource split = examples.split(0.1, 1);
+    assertThat(split.trainingCount() + split.heldOut().count()).isEqualTo(2);
+    List<Integer> filled = new ArrayList<>();
+    IntStream.range(0, 5)
+        .forEach(
+            i ->
+                examples.fill(
+                    i, true, new SplittableRandom(1), new TokenBatch(1, 11), () -> filled.add(i)));
+    assertThat(filled).containsExactly(0, 1);
+  }
+
+  @Test
+  void anEncoderDecoderReadsThePromptAndWritesTheAnswer() {
+    TokenBatch batch =
+        TokenBatch.of(
+            new TransformerConfig(256, 8, 1, 1, 8, 4).edit().stack(Stack.ENCODER_DECODER).build(),
+            1);
+    ChatEncoder.ofBytes(Stack.ENCODER_DECODER).example(turns("question", "ab"), 4).fill(batch, 0);
+    assertThat(IntStream.range(0, 4).map(batch::source).toArray())
+        .containsExactly('q', 'u', 'e', ByteTokenizer.END);
+    assertThat(IntStream.range(0, 3).map(batch::input).toArray())
+        .containsExactly(ByteTokenizer.BEGIN, 'a', 'b');
+    assertThat(targets(batch)).containsExactly('a', 'b', ByteTokenizer.END);
+  }
+
+  @Test
+  void aTalkForgetsItsOldestTurnsButNotTheSystemMessage() {
+    Chat chat =
+        new Chat(ChatEncoder.ofBytes(Stack.DECODER), new ByteText(256), Optional.of("S"), false);
+    chat.remember("1", "a");
+    chat.remember("2", "b");
+    assertThat(chat.makeRoom("3", 5, 100)).isFalse();
+    assertThat(chat.makeRoom("3", 5, 60)).isTrue();
+    assertThat(chat.prompt("3"))
+        .isEqualTo(
+            ("S\n\nUser: 2\n\nAssistant: b" + (char) ByteTokenizer.END + "User: 3\n\nAssistant:")
+                .chars()
+                .toArray());
+    assertThatThrownBy(() -> chat.makeRoom("3".repeat(60), 5, 60))
+        .hasMessageContaining("the model reads 60");
+  }
+}
