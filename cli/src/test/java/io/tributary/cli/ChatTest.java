@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.coordinator.job.JobSummary;
-import io.tributary.training.chat.TinyChatModel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,31 +1,33 @@
 package io.tributary.training.chat;
 
-import static io.tributary.training.chat.TinyChatModel.CLOSE;
-import static io.tributary.training.chat.TinyChatModel.OPEN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.common.job.JobSpec;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message.Role;
 import io.tributary.training.decode.ByteText;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.tokens.ByteTokenizer;
+import io.tributary.training.tokens.ByteVocabulary;
+import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class ChatExamplesTest {
-  @TempDir Path directory;
+  private static final int OPEN = 256;
+  private static final int CLOSE = 257;
 
   private static List<Message> turns(String... contents) {
     return IntStream.range(0, contents.length)
@@ -34,11 +36,34 @@ class ChatExamplesTest {
   }
 
   private ChatExamples examples(int context, List<List<Message>> conversations) throws IOException {
-    TinyChatModel.write(directory.resolve("tiny"), TinyChatModel.TEMPLATE);
-    JobSpec job = JobFiles.fromYaml("{name: a, rounds: 1, model: {from: tiny}}", directory, "job");
-    return ChatEncoder.atSite(
-        job.model().textConfig(),
-        encoder -> new ChatExamples(conversations.size(), conversations::get, encoder, context));
+    String added =
+        IntStream.range(0, 3)
+            .mapToObj(
+                i ->
+"""
+{"id": %d, "content": "<%s>", "special": true, "single_word": false, "lstrip": false, "rstrip": false, "normalized": false}
+"""
+                        .formatted(OPEN + i, List.of("open", "close", "stop").get(i)))
+            .collect(Collectors.joining(",", "[", "]"));
+    ObjectNode words = Json.MAPPER.readValue(ByteVocabulary.file(), ObjectNode.class);
+    words.set("added_tokens", Json.MAPPER.readTree(added));
+    ChatFormat format =
+        new ChatFormat(
+            null,
+            null,
+            ChatFormat.Turn.of("<open>u:", "<close>;"),
+            ChatFormat.Turn.of("<open>a:", "<close>;"),
+            null,
+            null,
+            null,
+            null,
+            null);
+    try (ChatEncoder encoder =
+        ChatEncoder.of(
+            TokenizerFile.of(Path.of("tokenizer.json"), Json.MAPPER.writeValueAsBytes(words)),
+            format)) {
+      return new ChatExamples(conversations.size(), conversations::get, encoder, context);
+    }
   }
 
   private static int[] targets(TokenBatch batch) {
@@ -49,7 +74,7 @@ class ChatExamplesTest {
   }
 
   @Test
-  void onlyAnswersAndTheEndsOfTheirTurnsAreTargetsThoughTheEndAlsoPads() throws IOException {
+  void onlyAnswersAndTheEndsOfTheirTurnsAreTargets() throws IOException {
     ChatExamples examples = examples(40, List.of(turns("🙂", "é", "q", "b", "more")));
     TokenBatch batch = new TokenBatch(1, 40);
     examples.all().get(0).fill(batch, 0);

@@ -17,7 +17,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class FormatDerivationTest {
   private static ChatFormat derived(String content) {
-    return FormatDerivation.of(TinyChatModel.TEMPLATE.replace("m.content", content), Map.of());
+    return FormatDerivation.of(
+        "{% for m in messages %}{{ m.role }}:{{ "
+            + content
+            + " }}<e>{% endfor %}{{ 'assistant:' if add_generation_prompt }}",
+        Map.of());
   }
 
   @Property(seed = "1", tries = 16)

@@ -1,33 +1,34 @@
-package io.tributary.training.chat;
+package io.tributary.cli;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.model.FeedForwardRules;
+import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.NormRules;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
-import io.tributary.training.pretrained.TinyCheckpoints;
 import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /** A random Llama whose tokens are bytes and three special ones. Its end of a turn also pads. */
-public final class TinyChatModel {
-  public static final int OPEN = 256;
-  public static final int CLOSE = 257;
-  public static final String TEMPLATE =
+final class TinyChatModel {
+  private static final int OPEN = 256;
+
+  static final String TEMPLATE =
       "{% for m in messages %}<open>{{ m.role[0] }}:{{ m.content }}<close>;{% endfor %}{{ '<open>a:' if add_generation_prompt }}";
 
   private TinyChatModel() {}
 
   /** Writes it as a Hugging Face directory; the template may be null. */
-  public static Path write(Path directory, String template) throws IOException {
+  static Path write(Path directory, String template) throws IOException {
     ObjectNode words = Json.MAPPER.readValue(ByteVocabulary.file(), ObjectNode.class);
     ArrayNode added = words.putArray("added_tokens");
     for (String text : List.of("<open>", "<close>", "<stop>")) {
@@ -53,8 +54,13 @@ public final class TinyChatModel {
             .position(PositionRules.Kind.ROTARY)
             .norm(NormRules.Kind.RMS_NORM, NormRules.Place.BEFORE)
             .build();
+    float[] weights = InitialWeights.create(config.layout(), 1);
+    SplittableRandom random = new SplittableRandom(1);
+    for (int i = 0; i < weights.length; i++) {
+      weights[i] += random.nextFloat(-0.4f, 0.4f); // a frozen head must tell its tokens apart
+    }
     ModelExport.plan("chat", config, ModelExport.Format.SAFETENSORS, WeightType.F32, tokenizer)
-        .write(TinyCheckpoints.shaken(config.layout(), 1), directory);
+        .write(weights, directory);
     Files.writeString(
         directory.resolve("tokenizer_config.json"),
         Json.MAPPER
