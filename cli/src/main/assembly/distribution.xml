@@ -51,6 +51,7 @@
       <directory>../examples</directory>
       <outputDirectory>examples</outputDirectory>
       <includes>
+        <include>assistant/**</include>
         <include>attacks/*</include>
         <include>iris/*</include>
         <include>jobs/*</include>

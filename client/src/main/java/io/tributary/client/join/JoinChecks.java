@@ -93,7 +93,10 @@ final class JoinChecks {
       throw failed("the data cannot be used as it is: mend it, and run the same command again");
     }
     listener.found(
-        "data", "%d texts of %d bytes in %s".formatted(texts.texts(), texts.bytes(), path));
+        "data",
+        texts.conversations() != null
+            ? texts.texts() + " conversations in " + path
+            : "%d texts of %d bytes in %s".formatted(texts.texts(), texts.bytes(), path));
   }
 
   void checkDisk(SiteConfig config) throws IOException {
