@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.coordinator.job.JobSummary;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
@@ -51,6 +54,19 @@ class ChatTest extends ExampleFederation {
             .formatted(model));
   }
 
+  /** Generated text goes straight to the process's output. */
+  private String printed(String command) {
+    PrintStream terminal = System.out;
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (PrintStream caught = new PrintStream(bytes, true, StandardCharsets.UTF_8)) {
+      System.setOut(caught);
+      run(0, command);
+    } finally {
+      System.setOut(terminal);
+    }
+    return bytes.toString(StandardCharsets.UTF_8);
+  }
+
   private JsonNode simulate(String data) throws IOException {
     return json("simulate --job ~job.yaml --out ~run --data " + data);
   }
@@ -68,8 +84,8 @@ class ChatTest extends ExampleFederation {
     JobSummary real = coordinator.jobs().ended("chat").get();
     assertThat(real.heldOutLossFinal()).isLessThan(real.heldOutLossInitial() / 2);
     assertThat(simulate("~sites").path("modelDigest").asText()).isEqualTo(real.modelDigest());
-    assertThat(run(0, ANSWER + "q7")).isEqualTo("ok\n");
-    assertThat(json(ANSWER + "q7").at("/texts/0/ending").asText()).isEqualTo("end-of-text");
+    assertThat(printed(ANSWER + "q7")).isEqualTo("ok\n");
+    assertThat(printed(ANSWER + "q7 --output json")).contains("end-of-text");
     assertThat(run(2, ANSWER + "q7 --think")).contains("no think block");
   }
 
@@ -78,7 +94,7 @@ class ChatTest extends ExampleFederation {
     TinyChatModel.write(directory.resolve("bare"), null);
     job("from: bare");
     simulate("~sites/south/a.csv --sites 2");
-    assertThat(run(0, ANSWER + "q7")).isEqualTo("ok\n");
+    assertThat(printed(ANSWER + "q7")).isEqualTo("ok\n");
   }
 
   @Test
