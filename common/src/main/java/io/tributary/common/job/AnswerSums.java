@@ -1,5 +1,6 @@
 package io.tributary.common.job;
 
+import io.tributary.common.analysis.Distributions;
 import io.tributary.common.config.Checks;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -242,6 +243,10 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
         null,
         null,
         null,
+        null,
+        null,
+        null,
+        null,
         null);
   }
 
@@ -282,9 +287,12 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
         auc.add(ranked(c, classes).auc(c, classes));
       }
     }
+    long allRight = sum(2, 3, classes);
+    long bothRight = counts.get(3 * frequent + 2); // the model, and who always answers that class
+    double accuracy = (double) allRight / examples;
     return new Scores(
         examples,
-        (double) sum(2, 3, classes) / examples,
+        accuracy,
         recall.getAverage(),
         f1 / classes,
         RankHistogram.Auc.mean(auc),
@@ -293,7 +301,30 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
         onlyAnswer,
         null,
         null,
-        null);
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        Interval.wilson(accuracy, (double) examples),
+        RankHistogram.Auc.meanInterval(auc),
+        Distributions.mcNemarP(allRight - bothRight, counts.get(3 * frequent) - bothRight),
+        calibration(names, examples));
+  }
+
+  private Calibration calibration(List<String> names, long examples) {
+    int classes = names.size();
+    Calibration.Counter counter = new Calibration.Counter(names, examples);
+    new RankHistogram(ranks).addTo(counter, classes);
+    for (int c = firstRanked(classes); ranks.isEmpty() && c < classes; c++) {
+      for (int step = 0; step < STEPS; step++) {
+        int at = histogram(classes, c) + step;
+        counter.add((step + 0.5) / STEPS, counts.get(at), counts.get(at + STEPS));
+      }
+    }
+    return counter.calibration();
   }
 
   private RankHistogram ranked(int c, int classes) {

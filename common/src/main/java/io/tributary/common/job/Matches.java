@@ -47,9 +47,10 @@ final class Matches {
                         counts.get(3 * c + 2)))
             .toList();
     Scores.OfClass all = scored("", total(0), total(1), total(2));
+    double accuracy = share(counts.get(counts.size() - 1), examples);
     return new Scores(
         examples,
-        share(counts.get(counts.size() - 1), examples),
+        accuracy,
         null,
         classes.stream().mapToDouble(Scores.OfClass::f1).average().orElse(0),
         null,
@@ -64,7 +65,12 @@ final class Matches {
         all.precision(),
         all.recall(),
         entities ? all.support() : null,
-        classes.size() > MAX_LISTED ? null : classes);
+        classes.size() > MAX_LISTED ? null : classes,
+        // The words of one text are not independent.
+        entities || examples == 0 ? null : Interval.wilson(accuracy, (double) examples),
+        null,
+        null,
+        null);
   }
 
   private static Scores.OfClass scored(String name, long expected, long predicted, long right) {

@@ -24,6 +24,9 @@ record RankHistogram(List<Long> counts) {
   /** An AUC is withheld if the order within bins could move it by more. */
   private static final double MOST_DOUBT = 0.05;
 
+  /** Fewer cases, or fewer others, do not tell the variance of an AUC. */
+  private static final int LEAST_FOR_DELONG = 10;
+
   /** Fewer for more classes, so that a report always fits one frame. */
   private static int bins(int classes) {
     return 2 * MOST_LOG_ODDS * (classes <= 2 ? 64 : classes <= 10 ? 32 : 8);
@@ -132,7 +135,16 @@ record RankHistogram(List<Long> counts) {
    *
    * @param doubt how far the order within bins could move it
    */
-  record Auc(double value, double doubt) {
+  record Auc(double value, double doubt, Interval interval) {
+    /** Of the {@link #mean}. It is on the safe side: as wide as if all classes erred together. */
+    static Interval meanInterval(List<Auc> all) {
+      return mean(all) == null
+          ? null
+          : new Interval(
+              all.stream().mapToDouble(auc -> auc.interval().lower()).average().orElseThrow(),
+              all.stream().mapToDouble(auc -> auc.interval().upper()).average().orElseThrow());
+    }
+
     /** The mean over classes; null if there is none, or if it cannot be told. */
     static Double mean(List<Auc> all) {
       return all.stream().mapToDouble(Auc::doubt).average().orElse(1) > MOST_DOUBT
@@ -157,6 +169,42 @@ record RankHistogram(List<Long> counts) {
         cases += own;
       }
     }
-    return new Auc(ordered / cases / below, unknown / cases / below);
+    double auc = ordered / cases / below;
+    return new Auc(auc, unknown / cases / below, interval(ranked, classes, auc, cases, below));
+  }
+
+  /**
+   * DeLong's interval. Where the examples do not tell the variance, it takes the largest that an
+   * AUC can have: that of a share in the smaller class.
+   */
+  private Interval interval(int ranked, int classes, double auc, double cases, double controls) {
+    double casesBelow = 0;
+    double controlsBelow = 0;
+    double ofCases = 0;
+    double ofControls = 0;
+    for (int at = 0; at < counts.size(); at += 3) {
+      if (place(at) / bins(classes) == ranked) {
+        double others = counts.get(at + 1).doubleValue();
+        double own = counts.get(at + 2).doubleValue();
+        ofCases += own * Math.pow((controlsBelow + others / 2) / controls - auc, 2);
+        ofControls += others * Math.pow(1 - (casesBelow + own / 2) / cases - auc, 2);
+        controlsBelow += others;
+        casesBelow += own;
+      }
+    }
+    double fewer = Math.min(cases, controls);
+    return fewer < LEAST_FOR_DELONG || auc == 0 || auc == 1
+        ? Interval.wilson(auc, fewer)
+        : Interval.around(
+            auc, Math.sqrt(ofCases / cases / (cases - 1) + ofControls / controls / (controls - 1)));
+  }
+
+  /** Adds each bin at the probability of its middle. Not for a histogram {@link #ofSteps}. */
+  void addTo(Calibration.Counter calibration, int classes) {
+    int all = bins(classes);
+    for (int at = 0; at < counts.size(); at += 3) {
+      double logOdds = ((place(at) % all) + 0.5) * 2 * MOST_LOG_ODDS / all - MOST_LOG_ODDS;
+      calibration.add(1 / (1 + StrictMath.exp(-logOdds)), counts.get(at + 1), counts.get(at + 2));
+    }
   }
 }

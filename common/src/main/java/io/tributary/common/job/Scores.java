@@ -25,6 +25,10 @@ import java.util.stream.Collectors;
  *     that of words, or the share of texts with all labels right
  * @param entities how many the examples hold, which are words then
  * @param byClass of each entity type or label
+ * @param accuracyInterval Wilson's; absent where the examples are words or tokens
+ * @param aucInterval DeLong's
+ * @param majorityP of McNemar's exact two-sided test against always answering the majority
+ * @param calibration absent in the scores of a single site
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Scores(
@@ -44,7 +48,12 @@ public record Scores(
     Double precision,
     Double recall,
     Long entities,
-    List<OfClass> byClass) {
+    List<OfClass> byClass,
+    Interval accuracyInterval,
+    Interval aucInterval,
+    Double majorityP,
+    Calibration calibration) {
+  private static final double SIGNIFICANCE = 0.05;
   private static final int SHOWN_CLASSES = 10;
 
   /** The scores of one entity type or label, which occurs {@code support} times. */
@@ -75,6 +84,10 @@ public record Scores(
         rmse,
         r2,
         meanRmse,
+        null,
+        null,
+        null,
+        null,
         null,
         null,
         null,
@@ -152,6 +165,34 @@ public record Scores(
         : Objects.toString(cell, "-");
   }
 
+  /** A score with its interval, which may be null. */
+  public static String shown(Double score, Interval interval) {
+    return shown(score) + (interval == null ? "" : " (95% CI " + interval + ")");
+  }
+
+  /**
+   * Whether the model beats the most frequent answer by more than chance, in words; null without
+   * classes.
+   */
+  public String againstMajority() {
+    if (majority == null) {
+      return null;
+    }
+    String better = "better than the majority (" + shown(majorityAccuracy) + ")";
+    if (accuracy <= majorityAccuracy) {
+      return "no " + better;
+    }
+    // The stored scores of earlier releases have no p.
+    boolean beyondChance =
+        majorityP == null
+            ? Interval.wilson(accuracy, (double) examples).lower() > majorityAccuracy
+            : majorityP < SIGNIFICANCE;
+    return (beyondChance ? better : "no " + better + " beyond chance")
+        + (majorityP == null
+            ? ""
+            : majorityP < 0.001 ? ", p < 0.001" : ", p = " + shown(majorityP));
+  }
+
   /** All of it in one line for people. */
   public String sentence() {
     if (f1 != null) {
@@ -166,7 +207,8 @@ public record Scores(
               ? ""
               : byClass.stream()
                   .map(each -> each.name() + " " + shown(each.f1()))
-                  .collect(Collectors.joining(", ", " (", ")")));
+                  .collect(Collectors.joining(", ", " (", ")")))
+          + (accuracyInterval == null ? "" : "; accuracy " + shown(accuracy, accuracyInterval));
     }
     if (rmse != null) {
       return "RMSE %s on %s examples, %s than answering their mean (%s); R^2 %s"
@@ -181,16 +223,15 @@ public record Scores(
     if (majority == null) {
       return "accuracy " + shown(accuracy) + " on " + examples + " tokens";
     }
-    return "%s: %s than the majority (%s); accuracy %s, balanced accuracy %s, macro-F1 %s, AUC %s"
+    return "%s: %s; accuracy %s, balanced accuracy %s, macro-F1 %s, AUC %s"
         .formatted(
             onlyAnswer == null
                 ? "right for " + Math.round(accuracy * examples) + " of " + examples
                 : "predicts " + onlyAnswer + " for all " + examples,
-            accuracy > majorityAccuracy ? "better" : "no better",
-            shown(majorityAccuracy),
-            shown(accuracy),
+            againstMajority(),
+            shown(accuracy, accuracyInterval),
             shown(balancedAccuracy),
             shown(macroF1),
-            shown(auc));
+            shown(auc, aucInterval));
   }
 }

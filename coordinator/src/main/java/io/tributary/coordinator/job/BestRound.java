@@ -25,12 +25,15 @@ public final class BestRound {
       "accuracy: not reported: private. The validation loss has noise, much of it at small sites";
 
   private final JobSpec job;
+  private final Convergence convergence;
+  private RoundRecord scored; // the newest that the convergence knows
   private RoundRecord best;
   private RoundRecord latest;
 
   /** Begins with these records, oldest first. */
   public BestRound(JobSpec job, List<RoundRecord> records) {
     this.job = job;
+    this.convergence = new Convergence(job);
     records.forEach(this::add);
   }
 
@@ -38,6 +41,13 @@ public final class BestRound {
   public void add(RoundRecord record) {
     if (record.heldOut() != null) {
       latest = record;
+      if (record.heldOut().loss() != null) {
+        convergence.add(
+            record.round(),
+            record.heldOut().loss(),
+            scored == null ? 0 : loss(record, scored) - loss(scored, record));
+        scored = record;
+      }
       boolean trained =
           record.round() > 0
               || job.model().initialWeights() != null
@@ -90,6 +100,19 @@ public final class BestRound {
         : null;
   }
 
+  /**
+   * The warning that a completed job has not converged. There is none where noise hides the losses,
+   * for a language model, which is seldom meant to, or for a job that has met its own stopping
+   * rule.
+   */
+  public Optional<String> notConverged() {
+    boolean noisy = job.protectsRecords() && !job.evaluatesOnTest();
+    boolean judged =
+        !Scores.heads(job.objective()).isEmpty()
+            || (scored != null && scored.heldOut().scores() != null && !job.countsRightTokens());
+    return noisy || !judged || whyEnough() != null ? Optional.empty() : convergence.warning();
+  }
+
   /** What people should know of a completed job's loss; null if nothing. */
   public String remark(boolean completed) {
     if (completed && job.protectsRecords() && !job.evaluatesOnTest()) {
@@ -101,7 +124,10 @@ public final class BestRound {
     if (!completed || best == null) {
       return null;
     }
-    return Stream.of(earlierBest(), cutLoss(kept(true).orElseThrow()))
+    return Stream.of(
+            earlierBest(),
+            cutLoss(kept(true).orElseThrow()),
+            notConverged().map(why -> "warning: " + why).orElse(null))
         .filter(Objects::nonNull)
         .reduce((one, other) -> one + "; " + other)
         .orElse(null);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
@@ -263,6 +264,7 @@ final class RoundHistory {
         if (scores != null) {
           answers = answers.plus(reported.loss().answers());
           answered += exampleCount;
+          scores = Kinds.with(scores, "calibration", null); // its groups would be a few patients
         }
       }
       sites.add(

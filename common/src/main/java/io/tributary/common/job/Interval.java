@@ -1,0 +1,29 @@
+package io.tributary.common.job;
+
+import java.util.Locale;
+
+/** A 95 % confidence interval of a share. */
+public record Interval(double lower, double upper) {
+  private static final double Z = 1.959963984540054;
+
+  /** Wilson's score interval, without continuity correction. */
+  public static Interval wilson(double share, double examples) {
+    double added = Z * Z / examples;
+    Interval rounded =
+        around(
+            (share + added / 2) / (1 + added),
+            Math.sqrt((share * (1 - share) + added / 4) / examples) / (1 + added));
+    return new Interval(share == 0 ? 0 : rounded.lower, share == 1 ? 1 : rounded.upper);
+  }
+
+  /** The normal interval, cut at 0 and 1. */
+  static Interval around(double centre, double standardError) {
+    return new Interval(
+        Math.max(0, centre - Z * standardError), Math.min(1, centre + Z * standardError));
+  }
+
+  @Override
+  public String toString() {
+    return String.format(Locale.ROOT, "%.3f to %.3f", lower, upper);
+  }
+}
