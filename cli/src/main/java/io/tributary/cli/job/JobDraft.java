@@ -27,6 +27,12 @@ import java.util.stream.IntStream;
  */
 public final class JobDraft {
   static final String LEFT_OUT = "# left out: ";
+  static final String ASSUMED = "# assumed: ";
+
+  /** Where a draft for training sends those who want to publish effects. */
+  static final String FOR_EFFECTS =
+      "This job trains a predictor. For exact coefficients, odds ratios and confidence intervals, use `job new --analysis logistic` (or linear, poisson, cox).";
+
   static final String WARNING = "# WARNING: ";
 
   private JobDraft() {}
@@ -51,11 +57,13 @@ public final class JobDraft {
         sites);
   }
 
-  /** What a draft says that it has left out, and its warnings. */
+  /** What a draft says that it has left out or assumed, and its warnings. */
   public static List<String> remarks(String job) {
     return job.lines()
         .map(String::strip)
-        .filter(line -> line.startsWith(LEFT_OUT) || line.startsWith(WARNING))
+        .filter(
+            line ->
+                line.startsWith(LEFT_OUT) || line.startsWith(ASSUMED) || line.startsWith(WARNING))
         .map(line -> line.substring(2))
         .toList();
   }
@@ -139,6 +147,7 @@ public final class JobDraft {
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
         # Widen the ranges and add the values that other sites may have. Take out every column that
         # is not known yet when a prediction is needed. All keys: docs/reference/tables.md
+        # %s
         name: %s
         rounds: 20
         keep: best  # the finished model is that of the round with the best validation loss
@@ -152,6 +161,7 @@ public final class JobDraft {
         round: {cohort: %s}  # how many sites
         """
             .formatted(
+                FOR_EFFECTS,
                 Word.yaml(name),
                 String.join("\n    ", features),
                 Word.yaml(label),

@@ -7,6 +7,7 @@ import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.common.config.OneLine;
@@ -31,7 +32,8 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tributary job new --from reviews.csv --out job.yaml",
-      "  tributary job new --from patients.csv --label disease --out job.yaml"
+      "  tributary job new --from patients.csv --label disease --out job.yaml",
+      "  tributary job new --from patients.csv --label disease --analysis logistic"
     })
 final class JobNewCommand extends Verb {
   private static final int SHOWN_REMARKS = 20;
@@ -100,6 +102,7 @@ final class JobNewCommand extends Verb {
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
   private Path out;
 
+  @Mixin private AnalysisOptions analysis;
   @Mixin private TableOptions tables;
   @Mixin private CoordinatorQuestion.Remote remote;
 
@@ -113,6 +116,16 @@ final class JobNewCommand extends Verb {
         from
             + " holds images, for which no job is drafted: start from examples/jobs/digits.yaml, see docs/reference/images.md");
     boolean asksForTexts = textColumns != null || model != null || objective != null || pairs;
+    analysis.check();
+    if (analysis.method != null) {
+      Usage.require(
+          from != null && !asksForTexts,
+          "--analysis drafts from a table: state --from FILE, without the options for texts");
+      return write(
+          new AnalysisDraft(tables.read(from), analysis, this::warn)
+              .job(label, name, sites == null ? 2 : sites),
+          "its columns and values come from your table.");
+    }
     if (from != null && !tables.stated().excludesTexts()) {
       DataSource source = tables.texts(from, textColumns, label);
       TextCorpus corpus = new TextCorpus(source);
@@ -136,16 +149,7 @@ final class JobNewCommand extends Verb {
         "--label is missing: name the column to predict, or for texts their column by --text");
     String job;
     if (from != null) {
-      job =
-          JobDraft.of(
-              tables.read(from),
-              label,
-              name,
-              sites == null ? 2 : sites,
-              warning -> {
-                LiveLine.finish();
-                err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
-              });
+      job = JobDraft.of(tables.read(from), label, name, sites == null ? 2 : sites, this::warn);
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -174,7 +178,15 @@ final class JobNewCommand extends Verb {
     }
     return write(
         job,
-        "its ranges and values come from " + (from == null ? "the sites' tables." : "your table."));
+        "its ranges and values come from "
+            + (from == null ? "the sites' tables." : "your table.")
+            + System.lineSeparator()
+            + JobDraft.FOR_EFFECTS);
+  }
+
+  private void warn(DataProblem warning) {
+    LiveLine.finish();
+    err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
   }
 
   private int write(String job, String reveals) throws IOException {

@@ -51,13 +51,7 @@ final class UnfitColumns {
 
   /** Why a column is no input; empty if it is one. */
   static Optional<String> reason(ColumnProfile column) {
-    String name =
-        CAMEL_HUMP
-            .matcher(column.name())
-            .replaceAll(" ")
-            .toLowerCase(Locale.ROOT)
-            .replaceAll("[^\\p{L}\\p{N}#]+", " ")
-            .strip();
+    String name = words(column.name());
     if (!column.isNumber() && column.column().complete() && column.values().size() < 2) {
       return Optional.of(column.values().isEmpty() ? "it is empty" : "the same in every row");
     }
@@ -117,5 +111,15 @@ final class UnfitColumns {
                 || (oneLength
                     && !isRounded(column)
                     && (span < all.getMin() || all.getMin() >= 1e6))));
+  }
+
+  /** A column's name as words in lower case. */
+  static String words(String name) {
+    return CAMEL_HUMP
+        .matcher(name)
+        .replaceAll(" ")
+        .toLowerCase(Locale.ROOT)
+        .replaceAll("[^\\p{L}\\p{N}#]+", " ")
+        .strip();
   }
 }

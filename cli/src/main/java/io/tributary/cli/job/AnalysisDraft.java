@@ -1,0 +1,296 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Usage;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.Table;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.Word;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules.Method;
+import io.tributary.common.model.KebabCase;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** Writes a first job for an analysis of a table, with a comment on each guess. */
+final class AnalysisDraft {
+  /** So few whole numbers may be the codes of a category. */
+  private static final int MOST_CODES = 5;
+
+  private static final int GRID_STEPS = 20;
+
+  private final AnalysisOptions asked;
+  private final DraftColumns columns;
+  private final List<ColumnProfile> unused;
+  private final List<String> lines = new ArrayList<>();
+
+  AnalysisDraft(Table table, AnalysisOptions asked, Consumer<DataProblem> warnings) {
+    this.asked = asked;
+    this.columns = new DraftColumns(table, warnings);
+    this.unused =
+        new ArrayList<>(IntStream.range(0, table.names().size()).mapToObj(columns::at).toList());
+  }
+
+  /**
+   * The text of a valid job.
+   *
+   * @param label may be null for Table 1
+   * @param name null for one after label and method
+   */
+  String job(String label, String name, int sites) {
+    if (asked.method == Method.TABLE_ONE) {
+      listed("columns", chosen());
+      if (label != null && unused.stream().anyMatch(same(columns.named(label, "--label")))) {
+        entry(take(label, "--label")).forEach(line -> lines.add("  " + line));
+      }
+    } else {
+      Usage.require(
+          label != null, "--label is missing: name the column of the outcome, or of the event");
+      model(take(label, "--label"));
+    }
+    String job =
+        """
+    # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
+    # Add the values that other sites may have; the first value of a category is its reference
+    # level. All keys: docs/reference/analyses.md
+    name: %s
+    analysis:
+      method: %s
+      %s
+    round: {cohort: %s}  # how many sites
+    """
+            .formatted(
+                Word.yaml(
+                    name != null
+                        ? name
+                        : JobDraft.nameOf(
+                            Objects.toString(label, "") + " " + asked.method, "analysis")),
+                asked.method,
+                String.join("\n  ", lines),
+                sites);
+    JobSpec unusedValid = JobSpec.fromYaml(job);
+    return job;
+  }
+
+  private void model(ColumnProfile label) {
+    List<ColumnProfile> chosen = chosen(); // first, so that no guess takes one of them
+    if (asked.isSurvival()) {
+      followUp(label);
+    } else if (asked.method == Method.LOGISTIC) {
+      event("outcome", label);
+    } else {
+      number("outcome", label);
+    }
+    if (asked.method == Method.POISSON) {
+      exposure(label);
+    }
+    if (asked.method != Method.KAPLAN_MEIER) {
+      listed("covariates", chosen);
+    }
+  }
+
+  private List<ColumnProfile> chosen() {
+    return asked.covariates == null
+        ? List.of()
+        : asked.covariates.stream().map(each -> take(each, "--covariates")).toList();
+  }
+
+  private ColumnProfile take(String name, String option) {
+    ColumnProfile column = columns.named(name, option);
+    Usage.require(
+        unused.removeIf(same(column)),
+        option
+            + " names "
+            + column.name()
+            + ", which the analysis has already: name each column once");
+    return column;
+  }
+
+  private static Predicate<ColumnProfile> same(ColumnProfile column) {
+    return other -> other.index() == column.index();
+  }
+
+  /** The column that an option names, or else the only one that suits the role. */
+  private Optional<ColumnProfile> find(
+      ColumnRoles role, String stated, String option, Predicate<ColumnProfile> fits) {
+    if (stated != null) {
+      return Optional.of(take(stated, option));
+    }
+    List<ColumnProfile> likely = unused.stream().filter(role::suits).filter(fits).toList();
+    if (likely.size() != 1) {
+      return Optional.empty();
+    }
+    lines.add(
+        JobDraft.ASSUMED
+            + "the %s is the column %s; %s names another"
+                .formatted(KebabCase.of(role), OneLine.of(likely.get(0).name()), option));
+    return Optional.of(take(likely.get(0).name(), option));
+  }
+
+  private static boolean isBinary(ColumnProfile column) {
+    return column.isCategory() && column.values().size() == 2;
+  }
+
+  private static boolean isAmount(ColumnProfile column) {
+    return column.isNumber() && column.distinctNumbers() > 2;
+  }
+
+  private void followUp(ColumnProfile label) {
+    boolean labelIsTime = asked.time == null && isAmount(label) && ColumnRoles.TIME.suits(label);
+    Supplier<UserErrorException> unclear =
+        () ->
+            columns.refused(
+                "does not tell which columns hold the follow-up: name the time by --time, and the event by --label");
+    ColumnProfile time =
+        labelIsTime
+            ? label
+            : find(ColumnRoles.TIME, asked.time, "--time", AnalysisDraft::isAmount)
+                .orElseThrow(unclear);
+    number("time", time);
+    if (time.amounts().getMin() < 0 || time.amounts().getMax() <= 0) {
+      throw columns.refused(
+          "has "
+              + Word.of(time.amounts().getMin())
+              + " in "
+              + time.name()
+              + ", but follow-up times run from 0: correct it, or name another --time");
+    }
+    event(
+        "event",
+        labelIsTime
+            ? find(ColumnRoles.EVENT, null, "--label", AnalysisDraft::isBinary).orElseThrow(unclear)
+            : label);
+    if (asked.group != null) {
+      lines.add("group: " + category(take(asked.group, "--group")));
+    }
+    if (asked.method == Method.KAPLAN_MEIER) {
+      double longest = time.amounts().getMax();
+      BigDecimal step = new BigDecimal(longest / GRID_STEPS, new MathContext(1));
+      BigDecimal end =
+          step.multiply(BigDecimal.valueOf((long) Math.ceil(longest / step.doubleValue())));
+      lines.add(
+          "grid: {step: %s, end: %s}  # times are rounded up to a step, and censored at the end"
+              .formatted(step.toPlainString(), end.toPlainString()));
+    }
+  }
+
+  private void exposure(ColumnProfile counts) {
+    if (!counts.isWhole() || counts.amounts().getMin() < 0) {
+      throw columns.refused(
+          "has fractions or negative numbers in "
+              + counts.name()
+              + ", but poisson needs counts: name another --label, or take --analysis linear");
+    }
+    find(
+            ColumnRoles.EXPOSURE,
+            asked.exposure,
+            "--exposure",
+            column -> isAmount(column) && column.amounts().getMin() > 0)
+        .ifPresentOrElse(
+            column -> number("exposure", column),
+            () ->
+                lines.add(
+                    JobDraft.ASSUMED
+                        + "all rows have the same time at risk; if not, name its column by --exposure"));
+  }
+
+  private void number(String key, ColumnProfile column) {
+    if (!column.isNumber()) {
+      throw columns.refused(
+          "has no varying numbers in %s, but the %s of %s is a number: name another column, or another --analysis"
+              .formatted(column.name(), key, asked.method));
+    }
+    lines.add(key + ": " + Word.yaml(column.name()));
+    lines.addAll(DraftColumns.doubts(column));
+  }
+
+  private void event(String key, ColumnProfile column) {
+    if (!isBinary(column)) {
+      throw columns.refused(
+          "has %s different values in %s, but the %s of %s has two: name another --label, recode it, or state --missing-values"
+              .formatted(
+                  Math.max(column.distinctNumbers(), column.values().size()),
+                  column.name(),
+                  key,
+                  asked.method));
+    }
+    lines.add(key + ": " + category(column));
+    lines.add(
+        JobDraft.ASSUMED
+            + "the event is %s = %s; if not, swap its values"
+                .formatted(OneLine.of(column.name()), ColumnRoles.levels(column).get(1)));
+  }
+
+  private String category(ColumnProfile column) {
+    if (!column.isCategory()) {
+      throw columns.refused(
+          "has too many different values in "
+              + column.name()
+              + " for a category: name another column");
+    }
+    return "{name: "
+        + Word.yaml(column.name())
+        + ", values: "
+        + JobDraft.words(ColumnRoles.levels(column))
+        + "}";
+  }
+
+  /** The chosen columns, or else all that are left and fit. */
+  private void listed(String key, List<ColumnProfile> chosen) {
+    List<String> entries = new ArrayList<>();
+    chosen.forEach(column -> entries.addAll(entry(column)));
+    if (chosen.isEmpty()) {
+      for (ColumnProfile column : unused) {
+        entries.addAll(
+            ColumnRoles.SITE.suits(column)
+                ? List.of(
+                    JobDraft.LEFT_OUT
+                        + OneLine.of(column.name())
+                        + " (it seems to name the sites, as simulate --site-column takes it)")
+                : columns.lines(column, () -> entry(column)));
+      }
+      unused.clear();
+    }
+    if (entries.stream().allMatch(line -> line.startsWith("#"))) {
+      throw columns.refused(
+          "has no column that seems fit for analysis." + key + ": name some by --covariates");
+    }
+    lines.add(key + ":");
+    entries.forEach(line -> lines.add("  " + line));
+  }
+
+  private List<String> entry(ColumnProfile column) {
+    boolean describes = asked.method == Method.TABLE_ONE;
+    boolean number = column.isNumber() && !(describes && isBinary(column));
+    List<String> entry = new ArrayList<>(DraftColumns.doubts(column));
+    entry.add(
+        0,
+        "- "
+            + (number
+                ? Word.yaml(column.name())
+                : category(column) + DraftColumns.valueNotes(column)));
+    String name = OneLine.of(column.name());
+    if (isAmount(column)
+        && column.isWhole()
+        && column.distinctNumbers() <= MOST_CODES
+        && column.isCategory()) {
+      entry.add(
+          JobDraft.ASSUMED + name + " is an amount; if it holds codes, write " + category(column));
+    }
+    if (!describes && 10 * column.column().gaps() > columns.rows()) {
+      entry.add(
+          JobDraft.WARNING
+              + name
+              + " is missing in more than a tenth of the rows, and the regression leaves those rows out");
+    }
+    return entry;
+  }
+}

@@ -1,0 +1,61 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Usage;
+import io.tributary.common.model.AnalysisRules.Method;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** The options of {@code job new} that ask for an analysis. */
+final class AnalysisOptions {
+  @Option(
+      names = "--analysis",
+      paramLabel = "METHOD",
+      description =
+          "Draft an exact analysis of a table: ${COMPLETION-CANDIDATES}. --label names the outcome or the event.")
+  Method method;
+
+  @Option(
+      names = "--covariates",
+      paramLabel = "COLUMN",
+      split = ",",
+      description =
+          "The covariates of a regression, or the columns of table-one. Default: all that seem fit.")
+  List<String> covariates;
+
+  @Option(
+      names = "--time",
+      paramLabel = "COLUMN",
+      description =
+          "For cox and kaplan-meier: the follow-up time. Default: the one column with such a name.")
+  String time;
+
+  @Option(
+      names = "--exposure",
+      paramLabel = "COLUMN",
+      description =
+          "For poisson: the time at risk, whose logarithm is the offset. Default: a column named like person-years or exposure.")
+  String exposure;
+
+  @Option(
+      names = "--group",
+      paramLabel = "COLUMN",
+      description = "For kaplan-meier: a curve for each value of this column.")
+  String group;
+
+  boolean isSurvival() {
+    return method == Method.COX || method == Method.KAPLAN_MEIER;
+  }
+
+  /** Refuses an option that the method would ignore. */
+  void check() {
+    Usage.require(time == null || isSurvival(), "--time goes with --analysis cox or kaplan-meier");
+    Usage.require(
+        exposure == null || method == Method.POISSON, "--exposure goes with --analysis poisson");
+    Usage.require(
+        group == null || method == Method.KAPLAN_MEIER,
+        "--group goes with --analysis kaplan-meier");
+    Usage.require(
+        covariates == null || (method != null && method != Method.KAPLAN_MEIER),
+        "--covariates goes with --analysis; kaplan-meier takes --group instead");
+  }
+}

@@ -1,0 +1,180 @@
+package io.tributary.cli.job;
+
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.Word;
+import io.tributary.common.model.Feature;
+import io.tributary.common.wire.SiteCheck;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * The columns of a table as any draft sees them: which are fit for a job, and which need a look.
+ */
+final class DraftColumns {
+  private static final Pattern PLACE =
+      Pattern.compile(
+          "(?i)inst(itution)?|site|cent(er|re)|hospital|clinic|ward|branch|region|race|ethnicity");
+
+  private final Table table;
+  private final Consumer<DataProblem> warnings;
+  private final int rows;
+  private final Vocabulary names;
+
+  DraftColumns(Table table, Consumer<DataProblem> warnings) {
+    this.table = table;
+    this.warnings = warnings;
+    if (table.rows() < TableExamples.LEAST_ROWS) {
+      throw refused(
+          "has %s rows but a site needs at least %s"
+              .formatted(table.rows(), TableExamples.LEAST_ROWS));
+    }
+    table.decisions().warnings().forEach(warnings);
+    rows =
+        IntStream.range(0, table.names().size()).anyMatch(this::endsWithSum) && endsWithoutWords()
+            ? table.rows() - 1
+            : table.rows();
+    if (rows < table.rows()) {
+      warnings.accept(
+          new DataProblem(
+              DataProblem.Severity.WARNING,
+              table.file(rows).toString(),
+              table.line(rows),
+              "the last row seems to hold totals, and sets no range: to keep it out of training, state data.footer-rows (--footer-rows)"));
+    }
+    names = Vocabulary.ofNames(table.names().stream().map(Words::tidy).toList());
+  }
+
+  /** Whether the last number of a column is the sum of many above it. */
+  private boolean endsWithSum(int column) {
+    double last = table.number(table.rows() - 1, column);
+    return Math.abs(table.columns().get(column).numbers().getSum() - 2 * last) < 1e-4 * last
+        && IntStream.range(0, table.rows() - 1)
+            .noneMatch(row -> Math.abs(table.number(row, column)) > last / 3);
+  }
+
+  /** Whether the last row has at most one word, as a caption. */
+  private boolean endsWithoutWords() {
+    int last = table.rows() - 1;
+    return IntStream.range(0, table.names().size())
+            .filter(
+                c ->
+                    Float.isNaN(table.number(last, c))
+                        && !Words.isMissing(table.texts(c).apply(last)))
+            .count()
+        <= 1;
+  }
+
+  /** Without a last one of sums. */
+  int rows() {
+    return rows;
+  }
+
+  ColumnProfile at(int index) {
+    return new ColumnProfile(table, index, rows);
+  }
+
+  /** The column that an option names. */
+  ColumnProfile named(String name, String option) {
+    ColumnProfile column = at(table.column(name, option));
+    requireUnambiguous(column);
+    return column;
+  }
+
+  /** The lines that {@code entry} makes of a column, or a comment on why it is left out. */
+  List<String> lines(ColumnProfile column, Supplier<List<String>> entry) {
+    if (column.name().isEmpty() && column.column().gaps() == table.rows()) {
+      return List.of();
+    }
+    Optional<String> unfit =
+        Feature.isWord(column.name()) && names.indexOf(column.name()) >= 0
+            ? UnfitColumns.reason(column)
+            : Optional.of("a column needs a name of its own");
+    if (column.mostly(cell -> Numeral.of(cell).isNumber())
+        && (unfit.isEmpty() || !column.isNumber())) {
+      requireUnambiguous(column);
+    }
+    if (unfit.isPresent()) {
+      return List.of(
+          JobDraft.LEFT_OUT
+              + (column.name().isEmpty()
+                  ? "column " + (column.index() + 1)
+                  : OneLine.of(column.name(), Feature.MAX_CHARACTERS))
+              + " ("
+              + unfit.get()
+              + ")");
+    }
+    return entry.get();
+  }
+
+  /** Comments on a column that is taken. */
+  static List<String> doubts(ColumnProfile column) {
+    List<String> lines = new ArrayList<>();
+    missingCodes(column).ifPresent(lines::add);
+    if (column.isNumber() && column.words() > 0) {
+      lines.add(
+          JobDraft.WARNING
+              + column.name()
+              + " has cells that are no numbers, and is refused until they are mapped: `tributary client data` shows them");
+    }
+    if (column.isNumber() && column.isWhole() && PLACE.matcher(column.name()).matches()) {
+      lines.add(
+          JobDraft.WARNING
+              + column.name()
+              + " seems to hold codes, not amounts: make it a category, or take it out");
+    }
+    return lines;
+  }
+
+  private void requireUnambiguous(ColumnProfile column) {
+    table
+        .decisions()
+        .doubt(column.index(), column.name())
+        .ifPresent(
+            doubt -> {
+              if (doubt.severity() != DataProblem.Severity.WARNING) {
+                throw UserErrorException.usage(OneLine.of(doubt.toString(), Integer.MAX_VALUE));
+              }
+              warnings.accept(doubt);
+            });
+  }
+
+  static Optional<String> missingCodes(ColumnProfile column) {
+    List<String> codes =
+        column.isNumber()
+            ? column.missingCodes().stream().map(Word::of).toList()
+            : column.values().stream().filter(value -> value.matches("-9|-?99+|--?")).toList();
+    return codes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            JobDraft.WARNING
+                + "%s has %s, likely for a missing value. If so, list it in data.columns.%s.gaps of the site's file; --missing-values is for a code in all columns"
+                    .formatted(column.name(), String.join(" and ", codes), column.name()));
+  }
+
+  UserErrorException refused(String why) {
+    return UserErrorException.usage(table.source().path() + " " + why);
+  }
+
+  /** The comments behind a category's values. */
+  static String valueNotes(ColumnProfile column) {
+    return (column.column().spellings().size() > column.values().size()
+            ? "  # spellings that differ in case or spaces are one value"
+            : "")
+        + (column.column().values().values().stream()
+                .anyMatch(count -> count < SiteCheck.LEAST_COUNT)
+            ? "  # a value is rare here: may others know of it?"
+            : "");
+  }
+}
