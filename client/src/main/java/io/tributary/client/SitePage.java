@@ -144,7 +144,7 @@ final class SitePage implements PageServer.Subject {
                         + ")")),
             new Sheet.Table(
                 "Finished models",
-                List.of("run", "directory, for tributary predict --model"),
+                List.of("run", "directory, for tributary predict --model, or model show"),
                 models.stream()
                     .filter(model -> Files.exists(model.resolve("model.json")))
                     .limit(SHOWN)

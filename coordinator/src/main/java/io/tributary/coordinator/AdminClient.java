@@ -159,6 +159,11 @@ public final class AdminClient implements JobReader {
     return ConfigReader.readJson(json, JobSpec.class, "job " + name);
   }
 
+  @Override
+  public JobResult result(String name) {
+    return as(get(path(name) + "/result"), JobResult.class);
+  }
+
   /** Asks every connected site whether it could take part in a job. */
   public SortedMap<String, SiteCheck> check(JobSpec job) {
     SortedMap<String, SiteCheck> answers = new TreeMap<>();

@@ -64,6 +64,7 @@ import org.slf4j.LoggerFactory;
  * GET  /v1/jobs/NAME           {@link JobDetails}
  * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
  * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
+ * GET  /v1/jobs/NAME/result    {@link JobResult} of a completed analysis
  * GET  /v1/jobs/NAME/tensors    names and shapes; /weights/N: the model from byte N on, in Base64
  * GET  /v1/audit/home/page/N    an {@link Audit.Page}; with certs for home, that of the authority
  * POST /v1/jobs/NAME/pause     → 200 and its {@link JobView}; 202 when it will take a while
@@ -92,10 +93,10 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
           "operator", Pattern.compile(".*"),
           "auditor",
               Pattern.compile(
-                  "GET /v1/(status|rounds|sites|jobs(/NAME(/(spec|yaml|tensors|rounds/N))?)?|audit/NAME/page/N)"),
+                  "GET /v1/(status|rounds|sites|jobs(/NAME(/(spec|yaml|result|tensors|rounds/N))?)?|audit/NAME/page/N)"),
           "viewer",
               Pattern.compile(
-                  "GET /v1/(status|rounds|sites|jobs(/NAME(/(spec|yaml|tensors|rounds/N))?)?)"),
+                  "GET /v1/(status|rounds|sites|jobs(/NAME(/(spec|yaml|result|tensors|rounds/N))?)?)"),
           "steward", Pattern.compile("GET /v1/(jobs(/NAME/(spec|yaml))?|audit/NAME/page/N)"));
 
   /** What the coordinator has written down, and where. */
@@ -285,7 +286,8 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
       return CompletableFuture.supplyAsync(
           () -> {
             try {
-              return RemoteAnswers.withoutOldKeys(
+              return RemoteAnswers.fitted(
+                  request.bare(),
                   answer(
                       new Asker(person.toString(), person.role(), person.site(), request.address()),
                       request.method(),
@@ -349,7 +351,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
       return Answer.error(
           404,
           "known paths are /v1/status, /v1/rounds, /v1/check, /v1/bases, /v1/jobs, /v1/jobs/NAME,"
-              + " /v1/jobs/NAME/{spec,rounds/N,tensors,weights/N,pause,resume,stop}, /v1/audit/home/page/N, /v1/sites and"
+              + " /v1/jobs/NAME/{spec,result,rounds/N,tensors,weights/N,pause,resume,stop}, /v1/audit/home/page/N, /v1/sites and"
               + " /v1/sites/NAME/{eject,readmit}");
     }
     Action action = methods.get(method);
@@ -399,7 +401,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
   }
 
   private JobViews views() {
-    return new JobViews(books.ledger(), books.home(), row -> "");
+    return new JobViews(books.ledger(), books.home(), row -> JobViews.label(row.state()));
   }
 
   private Answer rounds(String job, long first) {
@@ -451,6 +453,8 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
       case "/v1/audit/NAME/page/N" -> Map.of("GET", () -> auditPage(asker, name, number));
       case "/v1/jobs/NAME/rounds/N" -> Map.of("GET", () -> rounds(name, number));
       case "/v1/jobs/NAME/weights/N" -> Map.of("GET", () -> weights(name, number));
+      case "/v1/jobs/NAME/result" ->
+          Map.of("GET", () -> Answer.of(200, JobResult.of(views().of(views().named(name)))));
       case "/v1/jobs/NAME/tensors" ->
           Map.of(
               "GET",

@@ -51,9 +51,15 @@ final class JobCharts {
     return Collections.unmodifiableMap(troubles);
   }
 
-  /** The charts of these rounds, or the answer of a job that asks for statistics. */
+  /**
+   * The charts of these rounds, or the answer of a job that asks for statistics. An analysis has
+   * none.
+   */
   List<Section> draw(List<RoundRecord> records) {
     follow(records);
+    if (job.analysis() != null) {
+      return List.of();
+    }
     return job.asksStatistics() ? statistics(records) : charts(records);
   }
 

@@ -4,8 +4,10 @@ import static io.tributary.common.config.UserErrorException.usage;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.Interval;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
@@ -15,6 +17,7 @@ import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -50,18 +53,18 @@ final class JobFigures {
   }
 
   Cell state(String state, int round, String reason) {
+    boolean planned = job.analysis() == null; // an analysis has only an upper bound
     return new Cell(
         "Round "
             + round
-            + " of "
-            + job.rounds()
+            + (planned ? " of " + job.rounds() : "")
             + ", "
             + (reason == null || reason.isEmpty()
                 ? state
                 : reason.startsWith(state) ? reason : state + ": " + reason),
         look(state),
         state.equals("running") ? Math.max(0, round - 1) : round,
-        job.rounds());
+        planned ? job.rounds() : 0);
   }
 
   static Look look(String state) {
@@ -74,6 +77,9 @@ final class JobFigures {
   }
 
   Map<String, Cell> results(Optional<RoundRecord> kept) {
+    if (job.analysis() != null) {
+      return facts("analysis", job.analysis().method());
+    }
     Optional<Scores> scores = kept.map(record -> record.heldOut().scores());
     return facts(
         "cohort",
@@ -91,11 +97,31 @@ final class JobFigures {
         "recall",
         scores.map(Scores::recall).orElse(null),
         "accuracy",
-        job.protectsRecords() ? "not reported: private" : scores.map(Scores::accuracy).orElse(null),
+        job.protectsRecords()
+            ? "not reported: private"
+            : scores.map(of -> withInterval(of.accuracy(), of.accuracyInterval())).orElse(null),
+        "the model is",
+        scores.map(Scores::againstMajority).orElse(null),
         "AUC",
-        scores.map(Scores::auc).orElse(null),
+        scores.map(of -> withInterval(of.auc(), of.aucInterval())).orElse(null),
         "RMSE",
         scores.map(Scores::rmse).orElse(null));
+  }
+
+  private static String withInterval(Double score, Interval interval) {
+    return score == null ? null : Scores.shown(score, interval);
+  }
+
+  /** What speaks against the model of a completed job. */
+  List<Section> warnings(List<RoundRecord> history) {
+    return new BestRound(job, history)
+        .notConverged().stream()
+            .<Section>map(why -> new Sheet.Prose("Warning", Look.WARN, List.of(why)))
+            .toList();
+  }
+
+  static List<Section> calibration(Optional<RoundRecord> kept) {
+    return ScoreSections.calibration(kept.map(record -> record.heldOut().scores()).orElse(null));
   }
 
   static long updates(RoundRecord record) {
@@ -114,6 +140,21 @@ final class JobFigures {
   }
 
   Section rounds(List<RoundRecord> listed) {
+    if (job.analysis() != null) {
+      return new Sheet.Table(
+          "Rounds",
+          List.of("round", "outcome", "answers", "seconds", "why it closed"),
+          listed.stream()
+              .map(
+                  record ->
+                      row(
+                          record.round(),
+                          Cell.of(record.outcome(), look(record.outcome())),
+                          updates(record),
+                          record.seconds(),
+                          record.reason()))
+              .toList());
+    }
     return new Sheet.Table(
         "Rounds",
         List.of(

@@ -24,4 +24,9 @@ public interface JobReader {
 
   /** One job as it was submitted. */
   JobSpec spec(String name);
+
+  /** The result of a completed analysis. */
+  default JobResult result(String name) {
+    return JobResult.of(job(name).job());
+  }
 }

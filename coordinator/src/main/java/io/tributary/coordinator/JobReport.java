@@ -19,6 +19,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.store.CoordinatorHome;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -36,24 +37,65 @@ import java.util.stream.Collectors;
 final class JobReport {
   private final Ledger ledger;
   private final JobRow row;
-  private final X509Certificate root;
+  private final Path home;
+  private final VerifiedLog signed;
   private final int published;
   private final List<RoundRecord> history;
 
-  JobReport(Ledger ledger, String name, X509Certificate root) {
+  JobReport(Path home, Ledger ledger, String name, X509Certificate root) {
     this.ledger = ledger;
     this.row = JobFigures.named(ledger, name);
-    this.root = root;
+    this.home = home;
+    this.signed = new VerifiedLog(ledger, row, root);
     this.published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
     this.history = JobViews.records(ledger, row);
   }
 
   List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
+    if (row.spec().analysis() != null) {
+      return analysis(about).write(html, replace, Map.of());
+    }
     Path events =
         html.resolveSibling("tensorboard")
             .resolve(row.runId())
             .resolve("events.out.tfevents.0.tributary");
     return sheet(about).write(html, replace, Map.of(events, TensorBoardEvents.of(history)));
+  }
+
+  private Sheet analysis(Map<String, Cell> about) {
+    Section log = verifiedLog();
+    JobFigures figures = new JobFigures(ledger, row);
+    List<Section> sections = new ArrayList<>();
+    sections.add(
+        new Sheet.Head(
+            row.name(),
+            figures.state(JobViews.label(row.state()), published, row.reason()),
+            List.of(),
+            figures.protection(history)));
+    Optional<RoundRecord> last =
+        row.state() == JobState.COMPLETED
+            ? history.stream().reduce((earlier, later) -> later)
+            : Optional.empty();
+    String evidence =
+        (about.containsKey("simulated") ? "The sites were simulated. " : "")
+            + signed
+                .digest(published)
+                .map(
+                    digest ->
+                        "The signed log of run "
+                            + row.runId()
+                            + " has the SHA-256 digest "
+                            + digest
+                            + ".")
+                .orElse("THE SIGNED LOG DOES NOT VERIFY.");
+    last.ifPresent(
+        record ->
+            sections.addAll(
+                JobResult.report(
+                        CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
+                    .report(evidence)));
+    sections.addAll(List.of(log, origin(last, about), figures.rounds(history), figures.yaml()));
+    return new Sheet(sections);
   }
 
   private Sheet sheet(Map<String, Cell> about) {
@@ -72,6 +114,10 @@ final class JobReport {
     JobFigures figures = new JobFigures(ledger, row);
     Map<String, Cell> results = figures.results(kept);
     results.putAll(figures.protection(history));
+    if (row.state() == JobState.COMPLETED) {
+      sections.addAll(0, figures.warnings(history));
+    }
+    sections.addAll(JobFigures.calibration(kept));
     sections.add(
         0,
         new Sheet.Head(
@@ -103,7 +149,7 @@ final class JobReport {
                     + " from a backup");
           }
         };
-    return new VerifiedLog(ledger, row, root).whole(published, requireRecord);
+    return signed.whole(published, requireRecord);
   }
 
   private Section sites(Optional<RoundRecord> kept, Map<String, String> inRounds) {
@@ -171,7 +217,7 @@ final class JobReport {
             history.isEmpty() ? null : history.get(0).startedAt(),
             "SHA-256 of the job",
             Cell.of(Sha256.hex(row.jobJson().toByteArray()), Look.CODE),
-            "SHA-256 of the model",
+            "SHA-256 of the " + (row.spec().analysis() == null ? "model" : "result"),
             kept.map(record -> Cell.of(record.modelDigest(), Look.CODE)).orElse(null));
     origin.putAll(about);
     return new Sheet.Facts("Digests and versions", origin);

@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -33,6 +34,7 @@ public final class JobSheet {
   private final JobCharts charts;
   private final VerifiedLog log;
   private final Section yaml;
+  private List<Section> conclusion; // null until the job is completed
 
   // Of the history that was drawn last.
   private List<RoundRecord> history;
@@ -77,7 +79,7 @@ public final class JobSheet {
     Map<String, Cell> facts =
         facts(
             "ends in",
-            running ? timeLeft(view, status) : null,
+            running && job.analysis() == null ? timeLeft(view, status) : null,
             "sites connected",
             words.values().stream().filter(Sites.LastWord::connected).count(),
             "this round",
@@ -93,6 +95,7 @@ public final class JobSheet {
                         view.state(), running ? status.round() : view.round(), view.reason()),
                     verbs,
                     facts)));
+    sections.addAll(conclusion(view));
     sections.addAll(drawn);
     boolean othersRun =
         all.stream().anyMatch(other -> other.state().equals("running") && !other.equals(view));
@@ -106,6 +109,7 @@ public final class JobSheet {
                 othersRun ? "no task of this job" : "idle"),
             log.advance(view.round()),
             rounds));
+    sections.addAll(JobFigures.calibration(kept(view)));
     sections.addAll(LiveTables.queue(all));
     sections.add(yaml);
     return new Sheet(sections);
@@ -124,6 +128,24 @@ public final class JobSheet {
       }
     }
     return Optional.empty();
+  }
+
+  /** A completed job's result, or the warnings of its model. */
+  private List<Section> conclusion(JobView view) {
+    if (!view.state().equals("completed")) {
+      return List.of();
+    }
+    try {
+      if (conclusion == null) {
+        conclusion =
+            job.analysis() == null
+                ? figures.warnings(history)
+                : JobResult.report(Path.of(view.modelDirectory()), view.modelDigest()).page();
+      }
+      return conclusion;
+    } catch (UserErrorException e) {
+      return List.of(new Sheet.Prose("No result", Look.BAD, List.of(e.getMessage())));
+    }
   }
 
   /** By the median of the last rounds. */
@@ -178,6 +200,6 @@ public final class JobSheet {
       Path home, Path root, String name, Map<String, Cell> about, Path html, boolean replace) {
     X509Certificate trusted = TlsMaterial.loadRoot(root);
     return HomeLedger.read(
-        home, ledger -> new JobReport(ledger, name, trusted).write(about, html, replace));
+        home, ledger -> new JobReport(home, ledger, name, trusted).write(about, html, replace));
   }
 }

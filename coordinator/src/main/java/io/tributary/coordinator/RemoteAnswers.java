@@ -5,11 +5,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.store.Json;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 
 /**
  * Answers at the sites' port lack the keys of the release b11c14c. That release had no admin API
  * there, and the commands of b3dad301 on an operator's machine refuse keys that they do not know.
+ * So those commands get no newer scores either.
  */
 final class RemoteAnswers {
   private static final Map<String, String> RENAMED =
@@ -29,14 +31,24 @@ final class RemoteAnswers {
           "heldOutNatsPerByteFinal",
           "heldOutLossFinal");
 
+  private static final List<String> NEWER_SCORES =
+      List.of("accuracyInterval", "aucInterval", "majorityP", "calibration");
+
   private RemoteAnswers() {}
 
-  static Answer withoutOldKeys(Answer answer) throws IOException {
+  static Answer fitted(boolean strictReader, Answer answer) throws IOException {
     if (!answer.type().equals("application/json")) {
       return answer;
     }
     JsonNode body = Json.MAPPER.readTree(answer.body());
-    return strip(body) ? Answer.of(answer.code(), body) : answer;
+    boolean changed = strip(body);
+    for (JsonNode scores : strictReader ? body.findValues("scores") : List.<JsonNode>of()) {
+      if (scores instanceof ObjectNode record && record.has("accuracyInterval")) {
+        record.remove(NEWER_SCORES);
+        changed = true;
+      }
+    }
+    return changed ? Answer.of(answer.code(), body) : answer;
   }
 
   private static boolean strip(JsonNode node) {

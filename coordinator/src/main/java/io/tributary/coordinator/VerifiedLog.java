@@ -16,6 +16,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** A job's signed log, verified as far as a page has read it. */
@@ -50,6 +51,13 @@ final class VerifiedLog {
       more = verify(lastRound, verified);
     }
     return log;
+  }
+
+  /** The hash of the newest entry; empty unless all were verified up to this round. */
+  Optional<String> digest(int lastRound) {
+    return broken == null && chain.nextSequence() > lastRound
+        ? Optional.of(chain.headHash().hex())
+        : Optional.empty();
   }
 
   /** Verifies some more entries; returns whether there were any. */

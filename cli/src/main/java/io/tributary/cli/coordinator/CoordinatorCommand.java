@@ -12,10 +12,12 @@ import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.Latest;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.PageLink;
+import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
 import io.tributary.coordinator.CoordinatorServer;
@@ -26,6 +28,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -125,9 +128,15 @@ final class CoordinatorCommand extends Noun {
       if (summary.isEmpty()) {
         return 0;
       }
+      Optional<AnalysisReport> report =
+          summary
+              .filter(ended -> ended.isCompleted() && spelled.orElseThrow().analysis() != null)
+              .flatMap(ended -> AnalysisReport.in(Path.of(ended.modelDirectory())));
+      Map<String, Object> json = Json.fields(summary.get());
+      report.ifPresent(found -> json.put(AnalysisReport.KEY, found.result()));
       print(
           output,
-          summary.get(),
+          json,
           text -> {
             if (spelled.orElseThrow().asksStatistics() && summary.get().isCompleted()) {
               text.printf(
@@ -138,7 +147,13 @@ final class CoordinatorCommand extends Noun {
                   NextSteps.word(config.toString()));
               return;
             }
-            print(text, summary.get());
+            printEnd(text, summary.get());
+            if (spelled.orElseThrow().analysis() != null) {
+              report.ifPresent(found -> text.printf("%n%s%n", found.text()));
+              NextSteps.afterAnalysis(text, summary.get(), config);
+              return;
+            }
+            printModel(text, summary.get());
             if (!spelled.orElseThrow().asksStatistics()) {
               NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
             }
@@ -158,7 +173,7 @@ final class CoordinatorCommand extends Noun {
                   .thenCombine(server.presence(), line::remote));
     }
 
-    private static void print(PrintWriter out, JobSummary summary) {
+    private static void printEnd(PrintWriter out, JobSummary summary) {
       out.printf(
           Locale.ROOT,
           "job %s %s%s after %d rounds and %.0f s%n",
@@ -167,6 +182,9 @@ final class CoordinatorCommand extends Noun {
           summary.reason() == null ? "" : " (" + summary.reason() + ")",
           summary.rounds(),
           summary.seconds());
+    }
+
+    private static void printModel(PrintWriter out, JobSummary summary) {
       if (summary.heldOutLossInitial() != null && summary.heldOutLossFinal() != null) {
         out.printf(
             Locale.ROOT,

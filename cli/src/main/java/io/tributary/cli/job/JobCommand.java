@@ -4,17 +4,23 @@ import io.tributary.cli.Noun;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.ReportOrigin;
+import io.tributary.common.store.Json;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.JobStatus;
 import io.tributary.training.jobs.JobChanges;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -53,13 +59,31 @@ final class JobCommand extends Noun {
       return isRemote() ? coordinator() : JobReader.of(home());
     }
 
-    final void sayIfPrivate(PrintWriter out, String job) {
-      JobSpec spec = jobs().spec(job);
-      if (spec.protectsRecords()) {
-        out.printf(
-            "%nprivate: epsilon %s, delta %s%n%s%n",
-            spec.privacy().epsilon(), spec.privacy().delta(), BestRound.PRIVATE);
-      }
+    /** Prints where a job stands, and then its result or what qualifies its scores. */
+    final int show(Object answer, JobStatus status, BiConsumer<PrintWriter, JobSpec> text) {
+      JobSpec spec = jobs().spec(status.job());
+      boolean completed = status.state().equals("completed");
+      Optional<JobResult> result =
+          completed && spec.analysis() != null
+              ? Optional.of(jobs().result(status.job()))
+              : Optional.empty();
+      Optional<String> warning =
+          completed ? new BestRound(spec, status.history()).notConverged() : Optional.empty();
+      Map<String, Object> json = Json.fields(answer);
+      result.ifPresent(found -> json.put(AnalysisReport.KEY, found.analysis()));
+      warning.ifPresent(why -> json.put("warning", why));
+      return output.print(
+          json,
+          out -> {
+            text.accept(out, spec);
+            result.ifPresent(found -> out.printf("%n%s%n", OneLine.ofEach(found.text())));
+            warning.ifPresent(why -> out.println("warning: " + why));
+            if (spec.protectsRecords()) {
+              out.printf(
+                  "%nprivate: epsilon %s, delta %s%n%s%n",
+                  spec.privacy().epsilon(), spec.privacy().delta(), BestRound.PRIVATE);
+            }
+          });
     }
 
     final JobSpec read(Path job) {
@@ -150,17 +174,14 @@ final class JobCommand extends Noun {
   /** {@code job show}. */
   @Command(
       name = "show",
-      description = "Show one job: rounds, sites, losses and where its model is.",
+      description =
+          "Show one job: rounds, sites, losses and where its model is, or the result of an analysis.",
       footer = {"", "Example:", "  tributary job show first-job --config coordinator.yaml"})
   static final class Show extends OneJob {
     @Override
     public Integer call() {
-      return tell(
-          jobs().job(name),
-          (out, job) -> {
-            JobTexts.details(out, job);
-            sayIfPrivate(out, name);
-          });
+      JobDetails job = jobs().job(name);
+      return show(job, job.status(), (out, spec) -> JobTexts.details(out, job, spec.objective()));
     }
   }
 
@@ -211,12 +232,8 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return tell(
-          name == null ? jobs().status() : jobs().job(name).status(),
-          (out, status) -> {
-            JobTexts.status(out, status);
-            sayIfPrivate(out, status.job());
-          });
+      JobStatus status = name == null ? jobs().status() : jobs().job(name).status();
+      return show(status, status, (out, spec) -> JobTexts.status(out, status, spec.objective()));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tributary.cli.job;
 
 import io.tributary.cli.progress.JobLine;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
@@ -47,13 +48,13 @@ final class JobTexts {
   }
 
   /** One job in full. */
-  static void details(PrintWriter out, JobDetails details) {
+  static void details(PrintWriter out, JobDetails details, Objective objective) {
     JobView job = details.job();
     out.printf(Locale.ROOT, "run %s, submitted %s%n", job.runId(), job.submittedAt());
     if (job.modelDigest() != null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
-    status(out, details.status(), job.modelDigest());
+    status(out, details.status(), objective, job.modelDigest());
   }
 
   /** The sites that an attempt lost, with their reasons. */
@@ -69,18 +70,20 @@ final class JobTexts {
   }
 
   /** A job's rounds, sites and losses. */
-  static void status(PrintWriter out, JobStatus status) {
-    status(out, status, status.modelDigest());
+  static void status(PrintWriter out, JobStatus status, Objective objective) {
+    status(out, status, objective, status.modelDigest());
   }
 
-  private static void status(PrintWriter out, JobStatus status, String modelDigest) {
+  private static void status(
+      PrintWriter out, JobStatus status, Objective objective, String modelDigest) {
     out.printf(
         Locale.ROOT,
-        "job %s: %s%s, round %d of %d%s, %.0f s%n",
+        "job %s: %s%s, round %d of %s%d%s, %.0f s%n",
         status.job(),
         status.state(),
         status.reason() == null ? "" : " (" + status.reason() + ")",
         status.round(),
+        objective == Objective.ANALYSIS ? "at most " : "",
         status.rounds(),
         status.phase() == null ? "" : " (" + status.phase() + ")",
         status.seconds());
@@ -96,6 +99,9 @@ final class JobTexts {
           site.connected() ? "yes" : "no",
           site.state(),
           detail(site));
+    }
+    if (objective == Objective.ANALYSIS) {
+      return; // its rounds have no loss
     }
     RoundRecord.HeldOut first =
         status.history().isEmpty() ? null : status.history().get(0).heldOut();
@@ -174,7 +180,13 @@ final class JobTexts {
     out.printf("%n%s%n%5s%s%n", "validation: " + all.legend(), "round", heads);
     scored.forEach(
         record -> out.printf("%5s%s%n", record.round(), Scores.cells(record.heldOut().scores())));
-    out.printf("%n%-24s %9s %9s%s%n", "model of round " + shown.round(), "examples", "loss", heads);
+    out.printf(
+        "%n%-24s %9s %9s%s%s%n",
+        "model of round " + shown.round(),
+        "examples",
+        "loss",
+        heads,
+        intervals(all, "accuracy 95% CI", "AUC 95% CI"));
     for (RoundRecord.SiteLoss site : shown.heldOut().sites()) {
       if (site.loss() == null) {
         out.printf("%-24s %s%n", site.site(), site.reason());
@@ -185,10 +197,22 @@ final class JobTexts {
             site.site(),
             site.exampleCount(),
             site.loss(),
-            Scores.cells(site.scores()));
+            Scores.cells(site.scores())
+                + (site.scores() == null
+                    ? ""
+                    : intervals(
+                        all, site.scores().accuracyInterval(), site.scores().aucInterval())));
       }
     }
     out.println("all sites: " + all.sentence());
+  }
+
+  /** The cells of those intervals that the scores of all sites have. */
+  private static String intervals(Scores all, Object accuracy, Object auc) {
+    return (all.accuracyInterval() == null
+            ? ""
+            : "  %15s".formatted(Objects.toString(accuracy, "-")))
+        + (all.aucInterval() == null ? "" : "  %15s".formatted(Objects.toString(auc, "-")));
   }
 
   /** What each site has answered to a check. */

@@ -1,5 +1,6 @@
 package io.tributary.cli.job;
 
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
@@ -49,6 +50,25 @@ public final class NextSteps {
     }
   }
 
+  /** Prints the commands that export and verify an analysis, or go on with it. */
+  public static void afterAnalysis(PrintWriter out, JobSummary summary, Path coordinator) {
+    String name = word(summary.job());
+    List<String> verbs =
+        switch (summary.outcome()) {
+          case "completed" ->
+              List.of(
+                  "job report " + name + " --out " + name + ".html",
+                  "job show " + name + " --output json",
+                  "log verify");
+          case "suspended" -> List.of("coordinator start");
+          case "paused" -> List.of("coordinator start", "job resume " + name);
+          default -> List.of("job show " + name);
+        };
+    out.println("What next:");
+    verbs.forEach(
+        verb -> out.printf("  %s %s --config %s%n", command(), verb, word(coordinator.toString())));
+  }
+
   /** The lines that say what to do with the directory of {@code simulate --out}. */
   public static List<String> afterSimulation(JobSpec job, Path out) {
     if (onlySitesCanUse(job)) {
@@ -94,14 +114,13 @@ public final class NextSteps {
 
   /** One line that says where a site's finished model is, and how to use it there. */
   public static String atSite(Path models, Path site) {
-    return "The finished model is in %s. Use it: %s %s"
+    ModelConfig config = new ModelDirectory(models).description().config();
+    return "The finished %s is in %s. Use it: %s %s"
         .formatted(
+            AnalysisState.isOne(config) ? "analysis" : "model",
             shown(models),
             command(),
-            use(
-                new ModelDirectory(models).description().config(),
-                models,
-                " --config " + word(site.toString())));
+            use(config, models, " --config " + word(site.toString())));
   }
 
   private static String use(ModelConfig config, Path models, String reading) {

@@ -5,6 +5,7 @@ import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.LoraMerge;
@@ -34,7 +35,8 @@ final class ModelCommand extends Noun {
   /** {@code model show}: a model's tensors, and what of them is trained and travels. */
   @Command(
       name = "show",
-      description = "Print a model's tensors, its parameters, and the size of an update.",
+      description =
+          "Print a model's tensors, its parameters, and the size of an update; or the result of an analysis.",
       footer = {
         "",
         "Examples:",
@@ -45,9 +47,27 @@ final class ModelCommand extends Noun {
     @Mixin private Output output;
     @Mixin private NamedModels named;
 
+    @Option(
+        names = "--report",
+        paramLabel = "FILE.html",
+        description =
+            "For an analysis: also write its report, with Markdown and CSV files beside it.")
+    private Path report;
+
+    @Option(names = "--force", description = "Replace the report's files.")
+    private boolean force;
+
     @Override
     public Integer call() {
-      ModelView view = ModelView.of(new ModelDirectory(named.one()).description());
+      ModelDirectory model = new ModelDirectory(named.one());
+      if (AnalysisState.isOne(model.description().config())) {
+        StoredAnalysis analysis = new StoredAnalysis(model);
+        return analysis.print(output, report == null ? List.of() : analysis.write(report, force));
+      }
+      Usage.require(
+          report == null,
+          "--report is for an analysis: `tributary job report` writes that of a trained model");
+      ModelView view = ModelView.of(model.description());
       return output.print(
           view,
           out -> {

@@ -55,6 +55,7 @@ final class RunPrinter implements RunListener {
 
   void conclude(RunOutcome outcome) {
     display.conclude(outcome.result());
+    outcome.analysis().ifPresent(report -> out.printf("%n%s%n", report.text()));
   }
 
   /** Lines on the test set, and on sites that rounds left out. */

@@ -454,11 +454,19 @@ public final class SimulateCommand extends Verb {
       LiveLine.finish();
     }
     List<String> more = RunPrinter.remarks(outcome, test);
-    if (out == null) {
-      more.add("The model is deleted now; --out DIR keeps it.");
-    } else {
+    if (out != null) {
       more.add("The report is " + outcome.writeReport());
-      more.add("The model is in " + outcome.model());
+    }
+    if (outcome.options().job().analysis() == null) {
+      more.add(
+          out == null
+              ? "The model is deleted now; --out DIR keeps it."
+              : "The model is in " + outcome.model());
+    } else if (completed) {
+      more.add(
+          out == null
+              ? "--out DIR keeps the result, with CSV files and a report that has plots and a methods paragraph."
+              : "Each of its tables is a CSV file beside it.");
     }
     if (study != null) {
       StudyFolder.markEnded(job, outcome);

@@ -34,6 +34,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private final LongAdder tasks = new LongAdder();
   private boolean onTest;
   private volatile int sites;
+  private volatile int lastRound;
   private volatile long allSteps;
 
   /**
@@ -58,6 +59,9 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     this.sites = sites;
     allSteps = Math.round(rounds * stepsOfRound);
     say("%d virtual sites with %,d to %,d %s each.", sites, smallestBytes, largestBytes, unit);
+    if (objective == Objective.ANALYSIS) {
+      return;
+    }
     say("validation loss%s, lower is better", onTest ? " on the test data" : "");
     say(
         COLUMNS + Scores.heads(objective),
@@ -83,13 +87,19 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
 
   @Override
   public void round(RoundLine line) {
-    out.println(row(line));
+    lastRound = line.round();
+    if (objective != Objective.ANALYSIS) {
+      out.println(row(line));
+    }
   }
 
   @Override
   public Activity get() {
     if (allSteps == 0) {
       return Activity.working("deals the data to the sites");
+    }
+    if (objective == Objective.ANALYSIS) {
+      return Activity.working("round " + (lastRound + 1) + ", " + tasks + " tasks done");
     }
     long done = steps.sum();
     if (done == 0) {
@@ -165,12 +175,20 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
 
   /** The conclusions. */
   public void conclude(SimulationResult result) {
+    String end =
+        result.outcome()
+            + " after "
+            + result.rounds()
+            + " rounds"
+            + (result.reason() == null ? "" : " (" + result.reason() + ")");
+    if (objective == Objective.ANALYSIS) {
+      say("%s%s.", end, result.isCompleted() ? ": result " + result.modelDigest() : "");
+      return;
+    }
     say("");
     say(
-        "%s after %d rounds%s: validation loss %s (%s before); %d dropouts.",
-        result.outcome(),
-        result.rounds(),
-        result.reason() == null ? "" : " (" + result.reason() + ")",
+        "%s: validation loss %s (%s before); %d dropouts.",
+        end,
         number("%.4f", result.finalLoss()),
         number("%.4f", result.initialLoss()),
         result.droppedSites());

@@ -2,6 +2,7 @@ package io.tributary.cli.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.job.Objective;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -50,7 +51,7 @@ class JobTextsTest {
             1,
             null);
     StringWriter text = new StringWriter();
-    JobTexts.status(new PrintWriter(text, true), status);
+    JobTexts.status(new PrintWriter(text, true), status, Objective.LANGUAGE_MODEL);
     assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");
   }
 }

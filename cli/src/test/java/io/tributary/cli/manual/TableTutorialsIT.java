@@ -42,7 +42,9 @@ class TableTutorialsIT {
             "left out: id",
             "job disease completed",
             ": better than the majority",
-            "Answered 4 of 4 rows");
+            "Answered 4 of 4 rows",
+            "Odds ratios",
+            "odds-coefficients.csv");
     assertThat(directory.resolve("hospitals/south-home/finished")).isNotEmptyDirectory();
   }
 

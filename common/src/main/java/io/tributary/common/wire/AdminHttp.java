@@ -43,9 +43,16 @@ public final class AdminHttp {
    * One request.
    *
    * @param peer as TLS has proved it; null without a certificate
+   * @param bare whether it has no header but Host and Content-Length, as the commands of release
+   *     b3dad301 send it
    */
   public record Request(
-      PeerIdentity peer, String address, String method, String path, ByteString body) {}
+      PeerIdentity peer,
+      String address,
+      String method,
+      String path,
+      ByteString body,
+      boolean bare) {}
 
   /**
    * Stands behind the gate. It leaves a connection of sites, and takes one of HTTP away from the
@@ -103,7 +110,8 @@ public final class AdminHttp {
                           address,
                           request.method().name(),
                           request.uri(),
-                          ByteString.copyFrom(ByteBufUtil.getBytes(request.content()))))
+                          ByteString.copyFrom(ByteBufUtil.getBytes(request.content())),
+                          request.headers().size() <= 2))
                   : CompletableFuture.completedFuture(
                       Answer.error(400, "this is no request of HTTP/1.1")))
               .thenAccept(
@@ -169,6 +177,9 @@ public final class AdminHttp {
                 request.path(),
                 Unpooled.wrappedBuffer(request.body().toByteArray()));
         http.headers().set("Host", request.address()).set("Content-Length", request.body().size());
+        if (!request.bare()) {
+          http.headers().set("Accept", "application/json");
+        }
         var unused = context.writeAndFlush(http);
       } else if (event instanceof PeerGate.Refused refused) {
         context

@@ -217,7 +217,7 @@ public final class WireClient implements AutoCloseable {
         decoder ->
             new AdminHttp.Asking(
                 new AdminHttp.Request(
-                    null, route.address(), method, path, ByteString.copyFrom(body)),
+                    null, route.address(), method, path, ByteString.copyFrom(body), false),
                 answer),
         answer);
     return answer.orTimeout(2 * WireLimits.DEFAULT.handshakeTimeoutMillis(), TimeUnit.MILLISECONDS);

@@ -1,5 +1,6 @@
 package io.tributary.simulation.run;
 
+import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.store.Json;
@@ -9,6 +10,7 @@ import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +38,15 @@ public record RunOutcome(
       json.put("testLoss", test.loss());
       json.put("testScores", test.scores());
     }
+    analysis().ifPresent(report -> json.put(AnalysisReport.KEY, report.result()));
     return json;
+  }
+
+  /** The result, if the job is a completed analysis. */
+  public Optional<AnalysisReport> analysis() {
+    return options.job().analysis() != null && result.isCompleted()
+        ? AnalysisReport.in(model)
+        : Optional.empty();
   }
 
   /** Writes {@code report.html} into the simulation's directory, and returns it. */

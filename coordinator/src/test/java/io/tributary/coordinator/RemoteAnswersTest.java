@@ -1,0 +1,25 @@
+package io.tributary.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.common.page.PageServer.Answer;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class RemoteAnswersTest {
+  @Test
+  void onlyAStrictReaderLosesTheNewerScores() throws IOException {
+    Answer answer =
+        Answer.of(
+            200,
+            List.of(
+                Map.of(
+                    "scores",
+                    Map.of("accuracy", 1, "accuracyInterval", Map.of(), "majorityP", 1))));
+    assertThat(RemoteAnswers.fitted(true, answer).body())
+        .isEqualToIgnoringWhitespace("[{\"scores\":{\"accuracy\":1}}]");
+    assertThat(RemoteAnswers.fitted(false, answer)).isEqualTo(answer);
+  }
+}
