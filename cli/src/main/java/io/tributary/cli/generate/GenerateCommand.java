@@ -189,7 +189,7 @@ final class GenerateCommand extends Verb {
       ChatLoop.run(
           System.in,
           err(),
-          System.console() != null,
+          ChatLoop.isOnTerminal(),
           talk,
           message -> {
             fit.accept(message);

@@ -54,7 +54,12 @@ final class TemplateProbes {
     return IntStream.range(0, roles.length())
         .mapToObj(
             i -> {
-              Role role = Role.values()["sua".indexOf(roles.charAt(i))];
+              Role role =
+                  switch (roles.charAt(i)) {
+                    case 's' -> Role.SYSTEM;
+                    case 'u' -> Role.USER;
+                    default -> Role.ASSISTANT;
+                  };
               return Message.of(role, content.apply(role, "Probe" + role + i + "x"));
             })
         .toList();

@@ -65,7 +65,8 @@ final class GgufModel implements Plan {
         Stream.of(variant.queryKeyNorm(), variant.inputBias(), variant.rotaryBands() != null)
             .filter(has -> has)
             .count();
-    if (config.position().kind() != PositionRules.Kind.ROTARY
+    if (config.base().architecture() != null
+        || config.position().kind() != PositionRules.Kind.ROTARY
         || !config.head().languageModel()
         || config.biases()
         || traits > 1
