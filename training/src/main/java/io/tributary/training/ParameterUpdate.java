@@ -5,7 +5,10 @@ import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.ComputeThreads;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The optimizer of one task: clips a gradient and moves the parameters, in one pass over memory.
@@ -31,6 +34,14 @@ public final class ParameterUpdate {
     static final Moments USUAL = new Moments(0.9, 0.999, 1e-8);
   }
 
+  /** Values that AdamW takes through both its loops while they are in the cache. */
+  private static final int BLOCK = 1_024;
+
+  private static final float[] ZEROS = new float[BLOCK];
+
+  /** Of each tensor, the blocks that have had a gradient. Most rows of an embedding never have. */
+  private final Map<String, boolean[]> moving = new HashMap<>();
+
   private final List<TensorSpec> trained;
   private final LocalTraining local;
   private final double learningRate;
@@ -40,6 +51,8 @@ public final class ParameterUpdate {
   private final float[] start;
   private float[] correction; // null without one
   private int steps;
+  private float correctedRate;
+  private float squareCorrection;
 
   /**
    * Starts a task.
@@ -79,6 +92,10 @@ public final class ParameterUpdate {
    */
   public void apply(float[] parameters, float[] gradient) {
     steps++;
+    if (local.optimizer() == LocalTraining.Optimizer.ADAMW) {
+      correctedRate = (float) (learningRate / (1 - StrictMath.pow(moments.beta1(), steps)));
+      squareCorrection = (float) (1 / (1 - StrictMath.pow(moments.beta2(), steps)));
+    }
     if (local.proximalMu() > 0) {
       addProximalTerm(parameters, gradient);
     }
@@ -94,13 +111,12 @@ public final class ParameterUpdate {
       float kept = decays ? (float) (1 - learningRate * local.weightDecay()) : 1f;
       int from = (int) tensor.offset();
       int to = (int) tensor.end();
-      int shift = packed - from;
-      ComputeThreads.Stretch update =
-          switch (local.optimizer()) {
-            case ADAMW -> (a, b) -> adamW(parameters, gradient, a, b, a + shift, scale, kept);
-            case SGD -> (a, b) -> sgd(parameters, gradient, a, b, scale, kept);
-          };
-      ComputeThreads.splitValues(from, to, update);
+      switch (local.optimizer()) {
+        case ADAMW -> adamW(parameters, gradient, tensor, packed, scale, kept);
+        case SGD ->
+            ComputeThreads.splitValues(
+                from, to, (a, b) -> sgd(parameters, gradient, a, b, scale, kept));
+      }
       packed += to - from;
     }
   }
@@ -150,14 +166,39 @@ public final class ParameterUpdate {
   }
 
   private void adamW(
+      float[] parameters,
+      float[] gradient,
+      TensorSpec tensor,
+      int packed,
+      float scale,
+      float kept) {
+    boolean[] moves =
+        moving.computeIfAbsent(tensor.name(), name -> new boolean[(tensor.size() - 1) / BLOCK + 1]);
+    int size = tensor.size();
+    ComputeThreads.splitRows(
+        moves.length,
+        BLOCK,
+        (first, end) -> {
+          for (int block = first; block < end; block++) {
+            int from = (int) tensor.offset() + block * BLOCK;
+            int to = from + Math.min(BLOCK, size - block * BLOCK);
+            moves[block] = moves[block] || !Arrays.equals(gradient, from, to, ZEROS, 0, to - from);
+            if (moves[block]) {
+              adamW(parameters, gradient, from, to, packed + block * BLOCK, scale, kept);
+            } else if (kept != 1) {
+              sgd(parameters, gradient, from, to, 0, kept); // the decay alone
+            }
+          }
+        });
+  }
+
+  private void adamW(
       float[] parameters, float[] gradient, int from, int to, int packed, float scale, float kept) {
     float beta1 = (float) moments.beta1();
     float beta2 = (float) moments.beta2();
     float rest1 = (float) (1 - moments.beta1());
     float rest2 = (float) (1 - moments.beta2());
     float epsilon = (float) moments.epsilon();
-    float rate = (float) (learningRate / (1 - StrictMath.pow(moments.beta1(), steps)));
-    float squareCorrection = (float) (1 / (1 - StrictMath.pow(moments.beta2(), steps)));
     float[] m = means;
     float[] v = squares;
     if (packed == from) { // the same arithmetic: only with one index does the JIT use vectors
@@ -168,7 +209,7 @@ public final class ParameterUpdate {
       }
       for (int i = from; i < to; i++) {
         float root = (float) Math.sqrt(v[i] * squareCorrection);
-        parameters[i] = parameters[i] * kept - rate * m[i] / (root + epsilon);
+        parameters[i] = parameters[i] * kept - correctedRate * m[i] / (root + epsilon);
       }
       return;
     }
@@ -177,7 +218,7 @@ public final class ParameterUpdate {
       m[j] = beta1 * m[j] + rest1 * g;
       v[j] = beta2 * v[j] + rest2 * g * g;
       float root = (float) Math.sqrt(v[j] * squareCorrection);
-      parameters[i] = parameters[i] * kept - rate * m[j] / (root + epsilon);
+      parameters[i] = parameters[i] * kept - correctedRate * m[j] / (root + epsilon);
     }
   }
 
