@@ -6,6 +6,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -22,6 +23,7 @@ import io.tributary.training.decode.TokenChoice.BeamSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.PretrainedModel;
@@ -163,6 +165,10 @@ final class GenerateCommand extends Verb {
               ? new ByteText(vocabulary)
               : new TokenizerText(words, vocabulary);
       float[] weights = new ModelDirectory(model).weights(description);
+      if (config.base() != null) {
+        ComputeThreads.useInJava(
+            ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()));
+      }
       if (!chat.on) {
         print(new TextGenerator(config, weights, text, engine), texts, settings);
         return 0;

@@ -1,6 +1,7 @@
 package io.tributary.training.pretrained;
 
 import io.tributary.common.tensor.Float16;
+import io.tributary.training.kernels.Simd;
 import io.tributary.training.mapping.Placement;
 import java.io.EOFException;
 import java.io.IOException;
@@ -62,7 +63,32 @@ final class TensorFile implements AutoCloseable {
   void readValues(String name, long first, float[] into, int count) {
     StoredTensor tensor = require(name);
     Objects.checkFromIndexSize(first, count, tensor.size());
-    copy(name, tensor, first, into, Placement.vector(0, count));
+    if (!readInBulk(name, tensor, first, into, count)) {
+      copy(name, tensor, first, into, Placement.vector(0, count));
+    }
+  }
+
+  /**
+   * False if the values must be read one by one: for their type, or to name one that is not finite.
+   */
+  private boolean readInBulk(
+      String name, StoredTensor tensor, long first, float[] into, int count) {
+    if (tensor.type() == StoredTensor.NumberType.FLOAT16) {
+      return false;
+    }
+    int width = tensor.type().bytes();
+    for (int at = 0; at < count; at += BUFFER_BYTES / width) {
+      int values = Math.min(BUFFER_BYTES / width, count - at);
+      fill(channelOf.get(name), tensor.offset() + (first + at) * width, values * width);
+      if (width == Float.BYTES) {
+        buffer.flip().asFloatBuffer().get(into, at, values);
+      } else {
+        short[] bits = new short[values];
+        buffer.flip().asShortBuffer().get(bits);
+        Simd.KERNELS.widen(bits, into, at, values);
+      }
+    }
+    return Double.isFinite(Simd.KERNELS.sum(into, count));
   }
 
   Path path() {
