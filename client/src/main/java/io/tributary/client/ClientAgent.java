@@ -159,7 +159,10 @@ public final class ClientAgent implements AutoCloseable {
             .trainers()
             .open(
                 Kinds.with(
-                    config, "training", new SiteTraining(config.training().steps(), threads)));
+                    config,
+                    "training",
+                    new SiteTraining(
+                        config.training().steps(), threads, config.training().precision())));
     HomeLock home = HomeLock.acquire(config.homePath());
     try {
       SiteHome.keepThreads(home.home(), threads);

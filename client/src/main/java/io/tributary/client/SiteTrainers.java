@@ -33,6 +33,7 @@ import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.engine.Precision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -75,7 +76,11 @@ public final class SiteTrainers implements LocalTrainer {
    * @throws UserErrorException if something cannot be used
    */
   public static LocalTrainer open(SiteConfig config) {
-    return open(config, new TrainingEngine(config.training().threadsOrAllCores(), 1), true);
+    return open(
+        config,
+        new TrainingEngine(
+            config.training().threadsOrAllCores(), 1, config.training().precisionOrAuto()),
+        true);
   }
 
   private static LocalTrainer open(SiteConfig config, TrainingEngine engine, boolean ownsEngine) {
@@ -115,7 +120,9 @@ public final class SiteTrainers implements LocalTrainer {
     SiteTrainers all = new SiteTrainers(texts, byProgram);
     all.source = config.data();
     all.statistics = new Counting(statistics(config));
-    all.pretrained = new PretrainedEngines(config.engine(), texts, engine.threads());
+    all.pretrained =
+        new PretrainedEngines(
+            config.engine(), texts, engine.threads(), config.training().precisionOrAuto());
     engine.computeWith(all.pretrained);
     return all;
   }
@@ -144,10 +151,12 @@ public final class SiteTrainers implements LocalTrainer {
 
   /**
    * Opens the trainers of all sites of a process: each on its site's own data, all that have the
-   * same number of threads on one engine and one memory of what a frozen encoder made of texts.
+   * same threads and precision on one engine and one memory of what a frozen encoder made of texts.
    */
   static final class OnSharedEngines implements AgentOptions.TrainerFactory, AutoCloseable {
-    private final Map<Integer, TrainingEngine> byThreads = new ConcurrentHashMap<>();
+    private record Settings(int threads, Precision precision) {}
+
+    private final Map<Settings, TrainingEngine> bySettings = new ConcurrentHashMap<>();
 
     @Override
     public LocalTrainer open(SiteConfig config) {
@@ -155,16 +164,18 @@ public final class SiteTrainers implements LocalTrainer {
         return SiteTrainers.open(config); // its Python and its device are its own
       }
       int threads = config.training().threadsOrAllCores();
+      Precision precision = config.training().precisionOrAuto();
       return SiteTrainers.open(
           config,
-          byThreads.computeIfAbsent(threads, number -> new TrainingEngine(number, 1)),
+          bySettings.computeIfAbsent(
+              new Settings(threads, precision), any -> new TrainingEngine(threads, 1, precision)),
           false);
     }
 
     /** Frees the engines. Called when no task runs. */
     @Override
     public void close() {
-      byThreads.values().forEach(TrainingEngine::close);
+      bySettings.values().forEach(TrainingEngine::close);
     }
   }
 

@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
+import io.tributary.training.engine.Precision;
 
 /**
  * What a site chooses of its own training, within what a job leaves to it; part of {@link
@@ -15,21 +16,36 @@ import io.tributary.common.job.JobSpec;
  * @param steps optimizer steps a round, at least 1; default: as many as the job says
  * @param threads of the maths library; default: all cores. Fixed when the home is made, because
  *     another number gives other bits ({@link SiteHome})
+ * @param precision of the products in fine-tuning: auto (the default), float32 or bfloat16
  */
-public record SiteTraining(Integer steps, Integer threads) {
+public record SiteTraining(Integer steps, Integer threads, String precision) {
   private static final int MAX_THREADS = 256;
+  private static final String PRECISION = "training.precision";
 
   /** Everything as the job says, on all cores. */
   public static final SiteTraining AS_THE_JOB_SAYS = new SiteTraining(null, null);
 
   /** Checks the numbers. */
   public SiteTraining {
+    if (precision != null) {
+      Precision unusedButChecked = Precision.of(PRECISION, precision);
+    }
     if (threads != null) {
       Checks.range("training.threads", threads, 1, MAX_THREADS);
     }
     if (steps != null) {
       Checks.range("training.steps", steps, 1, LocalTraining.MAX_STEPS);
     }
+  }
+
+  /** With the precision that suits the processor. */
+  @JsonCreator(mode = JsonCreator.Mode.DISABLED)
+  public SiteTraining(Integer steps, Integer threads) {
+    this(steps, threads, null);
+  }
+
+  Precision precisionOrAuto() {
+    return precision == null ? Precision.AUTO : Precision.of(PRECISION, precision);
   }
 
   /** The stated number of threads, or as many as there are cores: of its container, if in one. */

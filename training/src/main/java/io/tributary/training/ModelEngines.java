@@ -23,29 +23,24 @@ public final class ModelEngines {
    */
   public static LanguageModelEngine open(
       TextModelConfig config, int batchSize, boolean forTraining) {
+    return open(config, batchSize, forTraining, Precision.FLOAT32);
+  }
+
+  static LanguageModelEngine open(
+      TextModelConfig config, int batchSize, boolean forTraining, Precision precision) {
     return LocalTorch.computes(config)
         ? new TorchEngine(LocalTorch.runtime(), (TransformerConfig) config, forTraining)
-        : dl4j(config, batchSize, forTraining);
+        : dl4j(config, batchSize, forTraining, precision);
   }
 
   /** The same, but never PyTorch. */
   public static LanguageModelEngine dl4j(
-      TextModelConfig config, int batchSize, boolean forTraining) {
+      TextModelConfig config, int batchSize, boolean forTraining, Precision precision) {
     if (config.base() != null) {
-      return new FineTuningEngine((TransformerConfig) config);
+      return new FineTuningEngine((TransformerConfig) config, precision);
     }
     return config instanceof RecurrentConfig recurrent
         ? new RecurrentEngine(recurrent, batchSize, forTraining)
         : new SameDiffEngine((TransformerConfig) config, batchSize, forTraining);
-  }
-
-  /**
-   * Opens as {@link #open} does, with a choice of precision where we compute a model with a base.
-   */
-  static LanguageModelEngine.Factory with(Precision precision) {
-    return (config, batchSize, forTraining) ->
-        config.base() == null || LocalTorch.computes(config)
-            ? open(config, batchSize, forTraining)
-            : new FineTuningEngine((TransformerConfig) config, precision);
   }
 }

@@ -73,7 +73,11 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** The same with a choice of precision for models that have a base. */
   public TrainingEngine(int threads, int encodingThreads, Precision precision) {
-    this(threads, encodingThreads, ModelEngines.with(precision), FrozenFeatures.MAX_BYTES);
+    this(
+        threads,
+        encodingThreads,
+        (model, batchSize, trains) -> ModelEngines.open(model, batchSize, trains, precision),
+        FrozenFeatures.MAX_BYTES);
   }
 
   /**

@@ -65,7 +65,7 @@ public final class SimulateCommand extends Verb {
   private static final List<String> FOR_FILES =
       List.of(
           ("--data --test --config --sites --site-column --partition --dropout --masks --seed --rounds"
-                  + " --cohort --quorum --threads --workers --decimal-comma --encoding --resize"
+                  + " --cohort --quorum --threads --precision --workers --decimal-comma --encoding --resize"
                   + " --initial-weights --kind --output --text --label"
                   + " --decimal-point --delimiter --sheet --header-line --footer-rows --quotes --missing-values")
               .split(" ", -1));
@@ -233,6 +233,13 @@ public final class SimulateCommand extends Verb {
           "Threads that each site trains with, as training.threads in a real site's file. Another"
               + " number rounds differently, so the model's digest changes. Default: ${DEFAULT-VALUE}.")
   private int threads = 1;
+
+  @Option(
+      names = "--precision",
+      description =
+          "Of the matrix products in fine-tuning, as training.precision in a real site's file: float32,"
+              + " bfloat16, or auto (the default), which is bfloat16 where the processor has it.")
+  private String precision = "auto";
 
   @Option(
       names = "--out",
@@ -410,6 +417,7 @@ public final class SimulateCommand extends Verb {
         .cohort(cohort)
         .quorum(quorum)
         .threads(threads)
+        .precision(precision)
         .initialWeights(initialWeights)
         .clusterAddress(address);
   }

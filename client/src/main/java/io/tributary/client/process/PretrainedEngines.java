@@ -8,6 +8,8 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.Precision;
+import io.tributary.training.finetune.Processor;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   private static final Logger LOG = LoggerFactory.getLogger(PretrainedEngines.class);
 
   private final EngineRules rules;
+  private final Precision precision;
   private final boolean prefersPyTorch;
   private final TorchRuntime runtime; // null with engine: dl4j
   private volatile boolean installed;
@@ -30,7 +33,9 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
    * @param chosen by {@link TorchTrainer#choose}; where {@code auto} has chosen DL4J, PyTorch gets
    *     only what that lacks, on the CPU
    */
-  public PretrainedEngines(EngineRules rules, LocalTrainer chosen, int threads) {
+  public PretrainedEngines(
+      EngineRules rules, LocalTrainer chosen, int threads, Precision precision) {
+    this.precision = precision;
     this.rules = rules;
     this.prefersPyTorch = chosen instanceof TorchTrainer;
     this.runtime =
@@ -95,7 +100,10 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
         LOG.warn("engine=dl4j by engine: auto, because {}", e.getMessage());
       }
     }
-    return ModelEngines.dl4j(model, batchSize, forTraining);
+    if (model.base() != null) {
+      LOG.info("fine-tuning with {}", Processor.describe(precision));
+    }
+    return ModelEngines.dl4j(model, batchSize, forTraining, precision);
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
 import io.tributary.simulation.virtual.Cluster;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.network.NetworkKind;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class Scenario {
   @Nullable Integer cohort;
   @Nullable Integer quorum;
   int threads = 1;
+  String precision = Precision.AUTO.toString();
   @Nullable Path initialWeights;
   @Nullable Path network;
   NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
@@ -139,6 +141,12 @@ public final class Scenario {
   /** The threads that each site trains with. */
   public Scenario threads(int threads) {
     this.threads = threads;
+    return this;
+  }
+
+  /** The precision that each site fine-tunes with. */
+  public Scenario precision(String precision) {
+    this.precision = precision;
     return this;
   }
 

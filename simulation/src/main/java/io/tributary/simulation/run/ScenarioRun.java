@@ -130,7 +130,8 @@ public final class ScenarioRun {
         scenario.masks,
         scenario.initialWeights,
         null,
-        false);
+        false,
+        scenario.precision);
   }
 
   private RunOutcome simulate(

@@ -29,6 +29,7 @@ import io.tributary.common.store.Json;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.network.NetworkKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -60,6 +61,7 @@ public final class ClusterNode implements Cluster.Node {
       String partition,
       int sites,
       int threads,
+      Precision precision,
       List<String> names,
       String table,
       String siteColumn,
@@ -78,6 +80,7 @@ public final class ClusterNode implements Cluster.Node {
 
   private final JobSpec job;
   private final int threads;
+  private final Precision precision;
   private final List<SiteName> names;
   private final List<SimulatedData.Site> sites;
   private final Deque<WorkerPool> idle =
@@ -121,6 +124,7 @@ public final class ClusterNode implements Cluster.Node {
                     options.partition().toString(),
                     options.sites(),
                     options.threadsPerWorker(),
+                    options.products(),
                     files.stream().map(SourceText::name).toList(),
                     source,
                     rows == null ? null : rows.siteColumn(),
@@ -192,6 +196,7 @@ public final class ClusterNode implements Cluster.Node {
       BaseFiles.offer(job.model().base().in(shared));
     }
     this.threads = head.threads();
+    this.precision = head.precision();
     SortedMap<SiteName, SimulatedData.Site> dealt =
         data.deal(job, Partition.parse(head.partition()), head.sites(), threads);
     this.names = List.copyOf(dealt.keySet());
@@ -202,7 +207,7 @@ public final class ClusterNode implements Cluster.Node {
   public byte[][] work(int site, int round, boolean train, float[] weights)
       throws IOException, InterruptedException {
     WorkerPool worker =
-        Objects.requireNonNullElseGet(idle.poll(), () -> new WorkerPool(1, threads, 0));
+        Objects.requireNonNullElseGet(idle.poll(), () -> new WorkerPool(1, threads, precision, 0));
     WorkerPool.Piece<byte[][]> piece =
         worker.submit(
             0,

@@ -9,6 +9,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
+import io.tributary.training.engine.Precision;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,6 +97,9 @@ final class OutDirectory {
       if (options.liars().weight() > 0) {
         identity.put("--weight", options.liars().weight());
       }
+    }
+    if (options.products() != Precision.AUTO) {
+      identity.put("--precision", options.precision());
     }
     if (options.masks()) {
       identity.put("--masks", true);

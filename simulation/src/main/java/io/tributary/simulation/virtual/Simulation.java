@@ -207,7 +207,10 @@ public final class Simulation {
     long held = Runtime.getRuntime().maxMemory() / HELD_HEAP_SHARE;
     try (WorkerPool workers =
         new WorkerPool(
-            cluster.isPresent() ? 0 : options.workers(), options.threadsPerWorker(), held)) {
+            cluster.isPresent() ? 0 : options.workers(),
+            options.threadsPerWorker(),
+            options.products(),
+            held)) {
       VirtualFleet[] fleet =
           new VirtualFleet[1]; // it needs the coordinator, which needs the ledger
       LedgerWatch watched =

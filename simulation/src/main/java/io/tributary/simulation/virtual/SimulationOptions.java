@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.table.ScaledRows;
 import java.nio.file.Path;
 import java.util.SortedMap;
@@ -29,6 +30,7 @@ import java.util.SortedMap;
  * @param initialWeights the directory of the model that the job starts from; or null
  * @param test rows that no site has, for a job with {@code evaluate.on: test}; or null
  * @param keepSpools whether the coordinator keeps the updates of published rounds
+ * @param precision as {@code training.precision} of a deployed site
  */
 public record SimulationOptions(
     JobSpec job,
@@ -44,7 +46,42 @@ public record SimulationOptions(
     boolean masks,
     Path initialWeights,
     ScaledRows test,
-    boolean keepSpools) {
+    boolean keepSpools,
+    String precision) {
+  /** With the precision that suits the processor. */
+  public SimulationOptions(
+      JobSpec job,
+      SimulatedData data,
+      String dataName,
+      int sites,
+      Partition partition,
+      double dropout,
+      int workers,
+      int threadsPerWorker,
+      Path out,
+      Liars liars,
+      boolean masks,
+      Path initialWeights,
+      ScaledRows test,
+      boolean keepSpools) {
+    this(
+        job,
+        data,
+        dataName,
+        sites,
+        partition,
+        dropout,
+        workers,
+        threadsPerWorker,
+        out,
+        liars,
+        masks,
+        initialWeights,
+        test,
+        keepSpools,
+        Precision.AUTO.toString());
+  }
+
   /**
    * Sites that have their data, on one worker; the name tells one simulation's data from another's.
    */
@@ -72,6 +109,11 @@ public record SimulationOptions(
 
   /** Checks the bounds. */
   public SimulationOptions {
+    try {
+      Precision unusedButChecked = Precision.of("--precision", precision);
+    } catch (IllegalArgumentException e) {
+      throw new UserErrorException(Kind.USAGE, e.getMessage(), e);
+    }
     if (workers < 1 || workers > MAX_WORKERS) {
       throw new UserErrorException(
           Kind.USAGE, "--workers is " + workers + " but must be 1 to " + MAX_WORKERS);
@@ -105,5 +147,9 @@ public record SimulationOptions(
   /** The same with the masks put in, or left out. */
   public SimulationOptions withMasks(boolean putIn) {
     return Kinds.with(this, "masks", putIn);
+  }
+
+  Precision products() {
+    return Precision.of("--precision", precision);
   }
 }

@@ -4,6 +4,7 @@ import io.tributary.client.TaskExecutor;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.engine.Precision;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -50,10 +51,10 @@ final class WorkerPool implements AutoCloseable {
    * @param threadsEach of the maths library; results depend on it
    * @param maxHeldBytes of results that wait to be taken
    */
-  WorkerPool(int workers, int threadsEach, long maxHeldBytes) {
+  WorkerPool(int workers, int threadsEach, Precision precision, long maxHeldBytes) {
     this.maxHeldBytes = maxHeldBytes;
     for (int i = 0; i < workers; i++) {
-      Thread thread = new Thread(() -> work(threadsEach), "simulate-worker-" + (i + 1));
+      Thread thread = new Thread(() -> work(threadsEach, precision), "simulate-worker-" + (i + 1));
       thread.setDaemon(true);
       threads.add(thread);
       thread.start();
@@ -93,8 +94,8 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  private void work(int threadsEach) {
-    try (TrainingEngine engine = new TrainingEngine(threadsEach, 1)) {
+  private void work(int threadsEach, Precision precision) {
+    try (TrainingEngine engine = new TrainingEngine(threadsEach, 1, precision)) {
       ENGINE.set(engine);
       for (Piece<?> piece = next(); piece != null; piece = next()) {
         piece.run();

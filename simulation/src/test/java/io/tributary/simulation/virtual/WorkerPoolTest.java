@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.train.TaskCancelledException;
+import io.tributary.training.engine.Precision;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -19,7 +20,7 @@ class WorkerPoolTest {
   private final List<String> done = Collections.synchronizedList(new ArrayList<>());
 
   private static WorkerPool pool(int workers, long maxHeldBytes) {
-    return new WorkerPool(workers, 1, maxHeldBytes);
+    return new WorkerPool(workers, 1, Precision.AUTO, maxHeldBytes);
   }
 
   private WorkerPool.Piece<String> submit(
