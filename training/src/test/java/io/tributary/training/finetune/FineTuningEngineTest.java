@@ -3,6 +3,8 @@ package io.tributary.training.finetune;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelTensors;
@@ -12,6 +14,7 @@ import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -26,9 +29,11 @@ import io.tributary.training.samediff.SameDiffEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.IntStream;
 import org.bytedeco.javacpp.Pointer;
@@ -235,6 +240,102 @@ class FineTuningEngineTest {
           int[] tokens = random.ints(3, 0, 256).toArray();
           assertClose(ours.step(tokens), graph.step(tokens), 1e-3);
         }
+      }
+    }
+  }
+
+  @Test
+  void theDefaultPathAndBfloat16AgreeWithOpenBlas() {
+    assumeFalse(Processor.builtForCuda());
+    for (TransformerConfig config : allKinds()) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      TokenBatch batch = batch(config, 70, 1, 9);
+      try (FineTuningEngine plain = new FineTuningEngine(config, new BlasProducts(Blas.OPEN_BLAS));
+          FineTuningEngine tuned = new FineTuningEngine(config);
+          FineTuningEngine rounding = new FineTuningEngine(config, Precision.BFLOAT16)) {
+        float[] expected = gradient(tuned, weights, batch);
+        assertClose(gradient(plain, weights, batch), expected, 1e-4);
+        float[] rounded = gradient(rounding, weights, batch);
+        assertClose(
+            rounded, expected, 0.02 * Math.sqrt(Vectors.dot(expected, expected, expected.length)));
+        assertThat(rounded).isNotEqualTo(expected).isEqualTo(gradient(rounding, weights, batch));
+      }
+    }
+  }
+
+  /** Texts that begin with the same 12 tokens, and have three targets near their end. */
+  private static TokenBatch prompted(TransformerConfig config, int... lengths) {
+    TokenBatch batch = TokenBatch.of(config, lengths.length);
+    for (int s = 0; s < lengths.length; s++) {
+      for (int i = 0; i < lengths[s]; i++) {
+        batch.setInput(s, i, i < 12 ? i : i + lengths[s]);
+      }
+      for (int i = lengths[s] - 5; i < lengths[s] - 2; i++) {
+        batch.setTarget(s, i, i);
+      }
+    }
+    return batch;
+  }
+
+  @Test
+  void aSharedBeginningGivesTheMeanOfTheGradientsAlone() {
+    for (TransformerConfig config :
+        List.of(model("llama", "{kind: lora}", ""), model("gpt2", "{kind: full}", ""))) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      int[] lengths = {30, 90, 11, 20};
+      TokenBatch batch = prompted(config, lengths);
+      assertThat(MicroBatch.of(config, batch, true).get(0).sequences)
+          .extracting(Sequence::firstPosition)
+          .containsExactly(0, 12, 6, 12);
+      try (FineTuningEngine engine = new FineTuningEngine(config)) {
+        float[] mean = new float[weights.length];
+        for (int length : lengths) {
+          Vectors.addScaled(mean, 0.25f, gradient(engine, weights, prompted(config, length)));
+        }
+        assertClose(gradient(engine, weights, batch), mean, 1e-5);
+      }
+    }
+  }
+
+  private static List<float[]> packed(
+      PackedRecords records, TransformerConfig config, int... lengths) {
+    List<float[]> all = new ArrayList<>();
+    Consumer<float[]> keep = each -> all.add(each.clone());
+    TokenBatch broken = batch(config, 3);
+    broken.setInput(0, 1, 999);
+    for (int length : lengths) {
+      assertThat(records.offer(batch(config, length), keep)).isTrue();
+      assertThatThrownBy(() -> records.offer(broken, keep)).hasMessageContaining("999");
+    }
+    records.flush(keep);
+    return all;
+  }
+
+  @Test
+  void aPackedRecordsGradientHasTheSameBitsWhoeverElseIsThere() {
+    assumeTrue(Processor.usesKernels());
+    int[] lengths = {1, 64, 7, 63, 62, 2, 61, 60, 59, 58, 57, 56, 5};
+    for (TransformerConfig config :
+        List.of(
+            model("llama", "{kind: lora}", ""),
+            model("llama", "{kind: lora, targets: [head]}", ""),
+            model("gpt2", "{kind: lora, freeze-a: true}", CLASSES),
+            model("bert", "{kind: lora}", CLASSES))) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      try (FineTuningEngine engine = new FineTuningEngine(config)) {
+        ComputeThreads.useInJava(2);
+        PackedRecords records = engine.packedRecords(weights).orElseThrow();
+        List<float[]> together = packed(records, config, lengths);
+        float[] spoilt = weights.clone();
+        Arrays.fill(spoilt, Float.NaN);
+        assertThat(packed(engine.packedRecords(spoilt).orElseThrow(), config, 64, 9)).hasSize(2);
+        for (int i = 0; i < lengths.length; i++) {
+          assertThat(together.get(i)).isEqualTo(packed(records, config, lengths[i]).get(0));
+          assertClose(together.get(i), gradient(engine, weights, batch(config, lengths[i])), 1e-3);
+        }
+        assertThat(records.offer(batch(config, 65), each -> {})).isFalse();
+      } finally {
+        ComputeThreads.useInJava(1);
       }
     }
   }

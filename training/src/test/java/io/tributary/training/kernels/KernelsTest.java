@@ -1,0 +1,86 @@
+package io.tributary.training.kernels;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
+
+/**
+ * This process's kernels, which in the build are those of the Vector API, against the plain ones
+ * and against doubles.
+ */
+class KernelsTest {
+  private static final List<Kernels> BOTH = List.of(Simd.KERNELS, new PlainKernels());
+
+  private static float[] draw(Random random, int n) {
+    float[] values = new float[n];
+    for (int i = 0; i < n; i++) {
+      values[i] = (float) random.nextGaussian();
+    }
+    return values;
+  }
+
+  @Property(seed = "1")
+  void sumsAndExponentialsAreThoseOfDoubles(@ForAll @IntRange(min = 1, max = 600) int n) {
+    Random random = new Random(n);
+    float[] x = draw(random, n + 1);
+    float[] y = draw(random, n);
+    for (Kernels kernels : BOTH) {
+      assertThat(kernels.sum(x, n))
+          .isCloseTo(IntStream.range(0, n).mapToDouble(i -> x[i]).sum(), within(1e-4));
+      assertThat((double) kernels.dot(x, y, n))
+          .isCloseTo(IntStream.range(0, n).mapToDouble(i -> x[i] * y[i]).sum(), within(1e-4));
+      assertThat((double) kernels.max(x, n))
+          .isEqualTo(IntStream.range(0, n).mapToDouble(i -> x[i]).max().orElseThrow());
+      float[] powers = x.clone();
+      kernels.exp(powers, 1, -3, n);
+      assertThat(IntStream.range(0, n).mapToDouble(i -> powers[i] / Math.exp(3 - 3.0 * x[i])))
+          .allMatch(ratio -> Math.abs(ratio - 1) < 1e-5);
+      assertThat(powers[n]).isEqualTo(x[n]);
+    }
+  }
+
+  @Test
+  void bfloat16RoundsToTheNearestAndTiesToEven() {
+    float[] given = {
+      1 + 0x1p-8f, 1 + 0x3p-8f, -1 - 0x1.1p-8f, Float.MAX_VALUE, Float.intBitsToFloat(-1), -0f
+    };
+    float[] wanted = {1, 1 + 0x1p-6f, -1 - 0x1p-7f, Float.POSITIVE_INFINITY, Float.NaN, -0f};
+    for (Kernels kernels : BOTH) {
+      for (int n : new int[] {6, 35}) {
+        short[] bits = new short[n];
+        float[] values = Arrays.copyOf(given, n);
+        kernels.narrow(values, 0, bits, n);
+        kernels.widen(bits, values, 0, n);
+        assertThat(values).isEqualTo(Arrays.copyOf(wanted, n));
+      }
+    }
+  }
+
+  @Test
+  void aTileHasTheBitsOfOneChainForEachValue() {
+    Kernels plain =
+        new PlainKernels() {
+          @Override
+          public int panelWidth() {
+            return Simd.KERNELS.panelWidth();
+          }
+        };
+    Random random = new Random(1);
+    float[][] a = Stream.generate(() -> draw(random, 40)).limit(7).toArray(float[][]::new);
+    float[] panel = draw(random, 41 * 32);
+    float[][] expected = new float[7][40];
+    float[][] found = new float[7][40];
+    plain.tile(a, 1, panel, 37, expected, 3);
+    Simd.KERNELS.tile(a, 1, panel, 37, found, 3);
+    assertThat(found).isDeepEqualTo(expected);
+  }
+}
