@@ -137,6 +137,9 @@ public final class NextSteps {
           + (config instanceof TableConfig table && table.image() != null ? "IMAGES" : "new.csv")
           + " --out answers.csv";
     }
+    if (config.base() != null && config.base().chatFormat() != null) {
+      return "generate" + model + " --chat";
+    }
     return speaks(config, models)
         ? "generate" + model + " --prompt \"To be, or not\""
         : "model show" + model;
