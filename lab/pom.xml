@@ -156,6 +156,7 @@
                   <includes>
                     <include>run</include>
                     <include>peers/*.py</include>
+                    <include>peers/requirements.txt</include>
                   </includes>
                 </resource>
                 <resource>

@@ -10,21 +10,17 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.lab.Claims.Run;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,12 +29,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "all",
     description = {
-      "Measure every claim of lab/claims.yaml, and print them as one table.",
+      "Measure every claim of lab/claims.yaml, and print them as tables.",
       "Each command runs as a process of its own. Keep the machine idle meanwhile."
     },
     footer = {
       "",
-      "The exit code is 1 if a row was not measured. A missed bound does not change it.",
+      "The exit code is 1 if a row was not measured.",
       "",
       "Examples:",
       "  tributary bench all --report --hearts heart-disease --mnist mnist",
@@ -51,11 +47,6 @@ final class BenchAllCommand extends Verb {
   private static final int INTERRUPTED = 130;
   private static final int LONGEST_REASON = 200;
   private static final String SIZES = "<([^|]*)\\|([^>]*)>";
-  private static final String MACHINE = "- Machine: ";
-  private static final String HEADS =
-      "| name | claim | command | median | spread (values) | peer or limit of the same run | wanted | holds | date |\n"
-          + "| --- ".repeat(9)
-          + "|";
 
   @Option(names = "--report", description = "Write docs/benchmarks.md, after every command.")
   private boolean report;
@@ -64,7 +55,7 @@ final class BenchAllCommand extends Verb {
       names = "--only",
       split = ",",
       paramLabel = "NAME",
-      description = "Measure only these. The report keeps its other rows, with their dates.")
+      description = "Measure only these. The report keeps its other rows.")
   private List<String> only = List.of();
 
   @Option(names = "--repeats", description = "Runs of each command. Default: ${DEFAULT-VALUE}.")
@@ -86,12 +77,6 @@ final class BenchAllCommand extends Verb {
 
   private volatile boolean ending;
 
-  /** The file lab/claims.yaml. */
-  record Claims(List<Run> runs, String notes) {}
-
-  /** One command, and the claims that its output decides. */
-  record Run(String name, double seconds, String command, List<Claim> claims) {}
-
   @Override
   public Integer call() throws IOException, InterruptedException {
     Claims all = ConfigReader.readYaml(checkout.resolve("lab/claims.yaml"), Claims.class);
@@ -99,82 +84,55 @@ final class BenchAllCommand extends Verb {
     only.forEach(name -> Benchmark.requireKnown("--only", name, names));
     Usage.requireRange("--repeats", repeats, 1, 100);
     Usage.require(!(quick && report), "--quick measures no claim: leave out --quick or --report");
-    Path page = checkout.resolve("docs/benchmarks.md");
-    String machine = MACHINE + machine();
-    List<String> rows = new ArrayList<>();
-    if (report && Files.exists(page)) {
-      rows.addAll(Files.readAllLines(page));
-      if (!rows.contains(machine)) {
-        Usage.require(
-            only.isEmpty() || rows.stream().noneMatch(line -> line.startsWith(MACHINE)),
-            "docs/benchmarks.md was measured on another machine or Java: leave out --only");
-        rows.clear();
-      }
+
+    Path file = checkout.resolve("docs/benchmarks.md");
+    BenchmarksPage page =
+        new BenchmarksPage(
+            all, report && Files.exists(file) ? Files.readAllLines(file) : List.of());
+    String machine = machine();
+    List<Claims.Section> sections =
+        all.sections().stream().filter(section -> !chosen(section.runs()).isEmpty()).toList();
+    for (Claims.Section section : sections) {
+      Usage.require(
+          !page.isOfAnotherMachine(section, machine)
+              || chosen(section.runs()).equals(section.runs()),
+          "the table \"%s\" was measured on another machine or Java: name all its runs, or leave out --only"
+              .formatted(section.title()));
     }
-    String head = machine + "\n- The last run began on " + now() + ".";
-    List<Run> chosen =
-        all.runs().stream().filter(run -> only.isEmpty() || only.contains(run.name())).toList();
-    double left = repeats * chosen.stream().mapToDouble(Run::seconds).sum();
+    double left = repeats * chosen(all.runs()).stream().mapToDouble(Run::seconds).sum();
     int exitCode = 0;
-    out().println(head + "\n\n" + HEADS);
-    for (Run run : chosen) {
-      LiveLine.show((int) Math.ceil(left / 60) + " min left: " + run.name());
-      String date = now();
-      List<String> measured;
-      try {
-        List<JsonNode> answers = new ArrayList<>();
-        while (answers.size() < repeats) {
-          answers.add(answer(run));
+    out().println("Machine: " + machine);
+    for (Claims.Section section : sections) {
+      out().println("\n" + section.heads());
+      for (Run run : chosen(section.runs())) {
+        LiveLine.show((int) Math.ceil(left / 60) + " min left: " + run.name());
+        List<String> measured;
+        try {
+          List<JsonNode> answers = new ArrayList<>();
+          while (answers.size() < repeats) {
+            answers.add(answer(run));
+          }
+          measured = run.rows(claim -> claim.measured(answers));
+        } catch (UserErrorException e) {
+          measured = run.rows(claim -> claim.notMeasured(e.getMessage()));
+          exitCode = 1;
+        } catch (InterruptedException e) {
+          return INTERRUPTED; // the report keeps the rows that it had
         }
-        measured = rows(run, date, claim -> claim.measured(answers));
-      } catch (UserErrorException e) {
-        measured = rows(run, date, claim -> claim.notMeasured(e.getMessage()));
-        exitCode = 1;
-      } catch (InterruptedException e) {
-        return INTERRUPTED; // the report keeps the rows that it had
+        measured.forEach(out()::println);
+        out().flush();
+        if (report) {
+          page.put(section, run, measured, machine);
+          DurableFiles.write(file, page.text().getBytes(StandardCharsets.UTF_8));
+        }
+        left -= repeats * run.seconds();
       }
-      measured.forEach(out()::println);
-      out().flush();
-      rows.removeAll(rowsOf(run, rows));
-      rows.addAll(measured);
-      if (report) {
-        DurableFiles.write(page, page(all, head, rows).getBytes(StandardCharsets.UTF_8));
-      }
-      left -= repeats * run.seconds();
     }
     return exitCode;
   }
 
-  private String page(Claims all, String head, List<String> rows) {
-    List<String> table = new ArrayList<>();
-    for (Run run : all.runs()) {
-      List<String> own = rowsOf(run, rows);
-      table.addAll(own.isEmpty() ? rows(run, "-", claim -> claim.notMeasured("not run")) : own);
-    }
-    return String.join(
-        "\n\n",
-        "# Benchmarks",
-        "`./tributary bench all --report` writes this page from [lab/claims.yaml](../lab/claims.yaml). Do not edit it by hand.",
-        head,
-        HEADS + "\n" + String.join("\n", table),
-        all.notes());
-  }
-
-  private static List<String> rowsOf(Run run, List<String> rows) {
-    return rows.stream().filter(row -> row.startsWith("| " + run.name() + " |")).toList();
-  }
-
-  private List<String> rows(Run run, String date, Function<Claim, List<String>> figures) {
-    List<String> rows = new ArrayList<>();
-    for (Claim claim : run.claims()) {
-      String command = rows.isEmpty() ? "`" + command(run) + "`" : "the same run";
-      List<String> cells = new ArrayList<>(List.of(run.name(), claim.claim(), command));
-      cells.addAll(figures.apply(claim));
-      cells.add(date);
-      cells.replaceAll(cell -> cell.replace("|", "\\|"));
-      rows.add("| " + String.join(" | ", cells) + " |");
-    }
-    return rows;
+  private List<Run> chosen(List<Run> runs) {
+    return runs.stream().filter(run -> only.isEmpty() || only.contains(run.name())).toList();
   }
 
   private String command(Run run) {
@@ -277,13 +235,5 @@ final class BenchAllCommand extends Verb {
             System.getProperty("os.name"),
             System.getProperty("java.vm.name"),
             System.getProperty("java.version"));
-  }
-
-  private static String now() {
-    return String.format(
-        Locale.ROOT,
-        "%s, load %.1f",
-        LocalDate.now(ZoneOffset.UTC),
-        ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
   }
 }

@@ -9,6 +9,8 @@ import picocli.CommandLine.Command;
     description = "Measure this machine beside a limit or a peer.",
     subcommands = {
       BenchAllCommand.class,
+      BenchFinetuneCommand.class,
+      BenchFederationCommand.class,
       BenchTrainCommand.class,
       BenchTableCommand.class,
       BenchCnnCommand.class,

@@ -15,66 +15,55 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** A row of docs/benchmarks.md. The head of lab/claims.yaml explains the keys. */
-record Claim(
-    String claim, String value, String unit, String beside, Double atMost, Double atLeast) {
+record Claim(String claim, String value, String unit, String ours, String beside) {
   private static final Pattern FORMULA = Pattern.compile("\\{(.+?)}");
 
+  /** The titles of the cells of {@link #measured}. */
+  List<String> heads() {
+    return ours == null
+        ? List.of("median", "spread (values)", "peer or limit of the same run")
+        : List.of("Tributary", "peer", "ratio");
+  }
+
   /**
-   * The cells from "median" to "holds".
+   * The cells with figures.
    *
    * @param answers what the command printed, one for each repeat
    */
   List<String> measured(List<JsonNode> answers) {
     List<Double> values = values(value, answers);
-    double median = Median.of(values);
-    boolean holds = (atMost == null || median <= atMost) && (atLeast == null || median >= atLeast);
-    // As many digits as it takes to tell a figure from its bound.
-    int digits = 3;
-    Double bound = atMost != null ? atMost : atLeast;
-    while (!holds && number(median, digits).equals(number(bound, digits))) {
-      digits++;
-    }
-    return List.of(
-        withUnit(number(median, digits)),
-        values.size() == 1
-            ? "one run"
-            : "%s to %s (%s)"
-                .formatted(
-                    number(Collections.min(values), digits),
-                    number(Collections.max(values), digits),
-                    values.size()),
-        FORMULA
-            .matcher(Objects.requireNonNullElse(beside, "-"))
-            .replaceAll(found -> Matcher.quoteReplacement(text(found.group(1), answers))),
-        wanted(),
-        bound == null ? "-" : holds ? "yes" : "**no**");
+    String median = withUnit(number(Median.of(values)));
+    String spread = number(Collections.min(values)) + " to " + number(Collections.max(values));
+    String peer = filled(Objects.requireNonNullElse(beside, "-"), answers);
+    boolean once = values.size() == 1;
+    return ours == null
+        ? List.of(median, once ? "one run" : spread + " (" + values.size() + ")", peer)
+        : List.of(
+            filled(ours, answers), peer, "**" + median + "**" + (once ? "" : " (" + spread + ")"));
   }
 
   /** The same cells without any figure. */
   List<String> notMeasured(String why) {
-    return List.of("not measured: " + why, "-", "-", wanted(), "-");
+    return List.of("not measured: " + why, "-", "-");
   }
 
-  private String wanted() {
-    return atMost != null
-        ? "at most " + withUnit(number(atMost, 9))
-        : atLeast != null ? "at least " + withUnit(number(atLeast, 9)) : "-";
+  private static String filled(String text, List<JsonNode> answers) {
+    return FORMULA
+        .matcher(text)
+        .replaceAll(found -> Matcher.quoteReplacement(text(found.group(1), answers)));
   }
 
   private String withUnit(String number) {
     return unit == null ? number : number + " " + unit;
   }
 
-  private static String number(double value, int digits) {
-    return BigDecimal.valueOf(value)
-        .round(new MathContext(digits))
-        .stripTrailingZeros()
-        .toPlainString();
+  private static String number(double value) {
+    return BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros().toPlainString();
   }
 
   private static String text(String formula, List<JsonNode> answers) {
     JsonNode field = field(formula, answers.get(0));
-    return field.isTextual() ? field.asText() : number(Median.of(values(formula, answers)), 3);
+    return field.isTextual() ? field.asText() : number(Median.of(values(formula, answers)));
   }
 
   private static List<Double> values(String formula, List<JsonNode> answers) {

@@ -23,7 +23,7 @@ class BenchAllCommandTest {
     page = Files.createDirectory(checkout.resolve("docs")).resolve("benchmarks.md");
     Files.writeString(
         checkout.resolve("a.json"), "text\n{\"ours\": [9, 2, 4], \"peer\": 2, \"who\": \"P\"}\n");
-    Files.writeString(checkout.resolve("b.json"), "{\"x\": 1}\n{\"x\": 2.0001}\n");
+    Files.writeString(checkout.resolve("b.json"), "{\"x\": 1}\n{\"x\": 2.25}\n");
     claims("cat b.json");
   }
 
@@ -31,18 +31,27 @@ class BenchAllCommandTest {
     Files.writeString(
         Files.createDirectories(checkout.resolve("lab")).resolve("claims.yaml"),
         """
-        runs:
-          - name: a
-            seconds: 60
-            command: cat <a|none>.json
-            claims:
-              - {claim: fast, value: ours / peer, unit: x, at-most: 2, beside: "{who}: {peer * 10}"}
-              - {claim: much, value: ours - 1 / (peer + 1), at-least: 1.5}
-          - name: b
-            seconds: %s
-            command: %s
-            claims: [{claim: flat, value: 1.x - 0.x, at-most: 1}]
-        notes: Notes.
+        sections:
+          - title: Both
+            notes: Notes.
+            runs:
+              - name: a
+                seconds: 60
+                command: cat <a|none>.json
+                claims:
+                  - {claim: fast, value: ours / peer, unit: x, beside: "{who}: {peer * 10}"}
+                  - {claim: much, value: ours - 1 / (peer + 1)}
+              - name: b
+                seconds: %s
+                command: %s
+                claims: [{claim: flat, value: 1.x - 0.x}]
+          - title: Beside a peer
+            notes: More.
+            runs:
+              - name: p
+                seconds: 60
+                command: cat a.json
+                claims: [{claim: step, value: ours / peer, ours: "{ours} s", beside: "{who}: {peer} s"}]
         """
             .formatted(second.contains("sleep") ? 0.1 : 60, second));
   }
@@ -58,13 +67,16 @@ class BenchAllCommandTest {
   }
 
   @Test
-  void theMedianIsComparedWithTheBoundAndOnlyAReportIsWritten() {
+  void aRowHasMedianSpreadAndPeerAndOnlyAReportIsWritten() {
     assertThat(all(0, ""))
-        .contains("| a | fast | `cat a.json` | 2 x | 1 to 4.5 (3) | P: 20 | at most 2 x | yes | 2")
-        .contains("| 1 | 0.333 to 2.67 (3) | - | at least 1.5 | **no** |")
-        .contains("| 1.0001 | one run | - | at most 1 | **no** |");
+        .contains("| fast | 2 x | 1 to 4.5 (3) | P: 20 | a |")
+        .contains("| much | 1 | 0.333 to 2.67 (3) | - | a |")
+        .contains("| flat | 1.25 | one run | - | b |")
+        .contains(
+            "| what | Tributary | peer | ratio |",
+            "| step | 4 s | P: 2 s | **2** (1 to 4.5) | p |");
     assertThat(all(0, "--repeats 2")).contains("| 2 x | 1 to 4.5 (6) |");
-    assertThat(all(1, "--quick")).contains("`cat none.json` | not measured");
+    assertThat(all(1, "--quick")).contains("| fast | not measured");
     assertThat(all(2, "--quick --report")).contains("leave out --quick or --report");
     assertThat(all(2, "--only c")).contains("--only is c but must be one of a, b");
     assertThat(page).doesNotExist();
@@ -86,8 +98,8 @@ class BenchAllCommandTest {
       all(1, "--report");
       assertThat(page)
           .content()
-          .contains("| not measured: " + failure[1] + " | - | - | at most 1 | - |", "| 2 x |")
-          .doesNotContain("1.0001");
+          .contains("| not measured: " + failure[1] + " | - | - | b |", "| 2 x |")
+          .doesNotContain("1.25");
     }
     assertThat(ProcessHandle.current().descendants())
         .noneMatch(process -> process.info().commandLine().orElse("").endsWith("sleep 600"));
@@ -96,17 +108,19 @@ class BenchAllCommandTest {
   @Test
   void onlyReplacesItsOwnRowsAndNeverMixesMachines() throws IOException {
     all(0, "--report --only a");
-    assertThat(page).content().contains("| b | flat | `cat b.json` | not measured: not run |");
-    Files.writeString(
-        page, Files.readString(page).replaceAll("\\d{4}-\\d\\d-\\d\\d", "1999-01-01"));
+    assertThat(page).content().contains("| flat | not measured: not run |");
+    Files.writeString(checkout.resolve("a.json"), "{\"ours\": 14, \"peer\": 2, \"who\": \"P\"}");
     List<String> before = rowsOf("a");
 
     all(0, "--report --only b");
 
     assertThat(rowsOf("a")).hasSize(2).isEqualTo(before);
-    assertThat(rowsOf("b")).singleElement().asString().contains("1.0001").doesNotContain("1999-");
+    assertThat(rowsOf("b")).singleElement().asString().contains("1.25");
     Files.writeString(page, Files.readString(page).replace("Machine: ", "Machine: other "));
     assertThat(all(2, "--report --only b")).contains("another machine");
+    all(0, "--report --only p");
+    assertThat(page).content().containsOnlyOnce("Machine: other ").contains("**7**");
+    assertThat(rowsOf("a")).isEqualTo(before);
   }
 
   @Test
@@ -125,14 +139,14 @@ class BenchAllCommandTest {
   @Test
   void thePageHasEveryClaim() throws IOException {
     String text = Files.readString(Path.of("..", "docs", "benchmarks.md"));
-    for (BenchAllCommand.Run run :
-        ConfigReader.readYaml(Path.of("claims.yaml"), BenchAllCommand.Claims.class).runs()) {
-      run.claims()
-          .forEach(claim -> assertThat(text).contains("| " + run.name() + " | " + claim.claim()));
+    for (Claims.Run run : ConfigReader.readYaml(Path.of("claims.yaml"), Claims.class).runs()) {
+      run.claims().forEach(claim -> assertThat(text).contains("| " + claim.claim() + " |"));
     }
   }
 
   private List<String> rowsOf(String name) throws IOException {
-    return Files.readAllLines(page).stream().filter(row -> row.startsWith("| " + name)).toList();
+    return Files.readAllLines(page).stream()
+        .filter(row -> row.endsWith("| " + name + " |"))
+        .toList();
   }
 }

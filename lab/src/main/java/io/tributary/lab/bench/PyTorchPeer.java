@@ -23,11 +23,17 @@ import java.util.stream.Stream;
  * so that a ratio and not a bare time can be quoted.
  */
 public final class PyTorchPeer {
+  /** Names the Python of all peers. */
+  public static final String VARIABLE = "TRIBUTARY_PEER_PYTHON";
+
   private static final String GPT = "gpt";
   private static final String BERT = "bert";
   private static final long LONGEST_MINUTES = 10;
   private static final List<String> PYTHONS =
-      List.of("/usr/bin/python3", "/usr/local/bin/python3", "/opt/homebrew/bin/python3");
+      System.getenv(VARIABLE) != null
+          ? List.of(System.getenv(VARIABLE))
+          : List.of(
+              "python3", "/usr/bin/python3", "/usr/local/bin/python3", "/opt/homebrew/bin/python3");
 
   /** A faster malloc, which PyTorch's own guide to CPUs asks for; used if it is installed. */
   private static final List<String> ALLOCATORS =
@@ -130,7 +136,8 @@ public final class PyTorchPeer {
     return Stream.concat(sizes, Stream.of(more)).map(String::valueOf);
   }
 
-  private static List<String> command(String python, String script, Stream<?> words) {
+  /** The words that run a script of lab/peers. */
+  public static List<String> command(String python, String script, Stream<?> words) {
     Path file = Path.of(System.getProperty("tributary.lab"), "peers", script);
     return Stream.concat(Stream.of(python, file), words).map(String::valueOf).toList();
   }
@@ -242,17 +249,48 @@ public final class PyTorchPeer {
     return environment;
   }
 
+  /** A peer's process with that environment, and without what our launcher has set. */
+  public static ProcessBuilder builder(List<String> command, int threads) {
+    ProcessBuilder builder = new ProcessBuilder(command);
+    OUR_SETTINGS.forEach(builder.environment().keySet()::remove);
+    builder.environment().put("OMP_NUM_THREADS", String.valueOf(threads));
+    builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
+    builder.environment().putAll(environment());
+    return builder;
+  }
+
+  /**
+   * Finds a Python that has these packages.
+   *
+   * @param python null: the usual ones
+   */
+  public static String pythonWith(String python, List<String> packages)
+      throws IOException, InterruptedException {
+    List<String> pythons = python == null ? PYTHONS : List.of(python);
+    String ask =
+        "import importlib.util as u; exit(not all(map(u.find_spec, '%s'.split())))"
+            .formatted(String.join(" ", packages));
+    for (String each : pythons) {
+      if (run(List.of("env", each, "-c", ask), 1).exitCode == 0) {
+        return each;
+      }
+    }
+    throw failed(
+        "the peer needs a Python with %s, and %s has not all of them. Make one by `python3 -m venv peers && peers/bin/pip install -r %s`, and name peers/bin/python by --python or %s"
+            .formatted(
+                String.join(", ", packages),
+                pythons.get(0),
+                Path.of(System.getProperty("tributary.lab", "lab"), "peers", "requirements.txt"),
+                VARIABLE));
+  }
+
   private record Ran(int exitCode, String lastLine) {}
 
   private static Ran run(List<String> command, int threads)
       throws IOException, InterruptedException {
     Path output = Files.createTempFile("tributary-peer-", ".log");
-    ProcessBuilder builder =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
-    OUR_SETTINGS.forEach(builder.environment().keySet()::remove);
-    builder.environment().put("OMP_NUM_THREADS", String.valueOf(threads));
-    builder.environment().putAll(environment());
-    Process process = builder.start();
+    Process process =
+        builder(command, threads).redirectErrorStream(true).redirectOutput(output.toFile()).start();
     try {
       if (!process.waitFor(LONGEST_MINUTES, TimeUnit.MINUTES)) {
         throw failed(command.get(0) + " did not end within " + LONGEST_MINUTES + " minutes");

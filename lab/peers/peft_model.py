@@ -1,0 +1,139 @@
+"""A pretrained model as a careful user of transformers and PEFT trains it: the peer of every fine-tuning figure."""
+
+import importlib
+import importlib.metadata
+import random
+from collections.abc import Iterator, Sequence
+from enum import Enum
+from typing import Any, TypedDict
+
+# By name, so that checking this file needs none of them.
+torch, transformers, peft = map(importlib.import_module, ("torch", "transformers", "peft"))
+
+IGNORED = -100
+GROUPED_BATCHES = 50  # what transformers' Trainer sorts at once for group_by_length
+
+
+class Head(Enum):
+    """By PEFT's task type, with transformers' class."""
+
+    CAUSAL_LM = "AutoModelForCausalLM"
+    SEQ_CLS = "AutoModelForSequenceClassification"
+    TOKEN_CLS = "AutoModelForTokenClassification"
+
+
+class Example(TypedDict):
+    """Tokens, and what to answer: at each position, or once for the text. A negative target is not asked for."""
+
+    inputs: list[int]
+    targets: list[int]
+
+
+def versions(*packages: str) -> str:
+    names = {"torch": "PyTorch", "peft": "PEFT", "opacus": "Opacus", "flwr": "Flower"}
+    return ", ".join(f"{names.get(each, each)} {importlib.metadata.version(each)}" for each in packages)
+
+
+def by_length(examples: Sequence[Example], size: int) -> list[list[Example]]:
+    ordered = sorted(examples, key=lambda example: len(example["inputs"]))
+    return [ordered[at : at + size] for at in range(0, len(ordered), size)]
+
+
+def batches(examples: Sequence[Example], size: int, chance: random.Random) -> Iterator[list[Example]]:
+    """Epoch after epoch, grouped by length so that there is little padding."""
+    most = GROUPED_BATCHES * size
+    while True:
+        drawn = chance.sample(examples, len(examples))
+        epoch = [batch for at in range(0, len(drawn), most) for batch in by_length(drawn[at : at + most], size)]
+        yield from chance.sample(epoch, len(epoch))
+
+
+def padded(rows: Sequence[list[int]], filling: int) -> Any:
+    width = max(map(len, rows))
+    return torch.tensor([row + [filling] * (width - len(row)) for row in rows])
+
+
+class Model:
+    """With SDPA, fused AdamW, and no dropout, which Tributary has not either."""
+
+    def __init__(self, name: str, head: Head, classes: int = 0, *, lora: bool, bfloat16: bool = False) -> None:
+        torch.manual_seed(0)
+        self.head, self.bfloat16 = head, bfloat16
+        self.network = getattr(transformers, head.value).from_pretrained(
+            name,
+            # Weights that are trained stay float32, and autocast rounds them.
+            dtype=torch.bfloat16 if bfloat16 and lora else torch.float32,
+            attn_implementation="sdpa",
+            **({"num_labels": classes} if classes else {}),
+        )
+        if lora:
+            rules = peft.LoraConfig(r=8, lora_alpha=16, target_modules="all-linear", task_type=head.name)
+            if head is Head.TOKEN_CLS:  # "all-linear" would take this head for a layer
+                rules.exclude_modules = {"classifier"}
+            self.network = peft.get_peft_model(self.network, rules)
+        self.network.eval()
+        self.trained = [tensor for tensor in self.network.parameters() if tensor.requires_grad]
+        for tensor in self.trained:
+            tensor.data = tensor.data.float()
+
+    def optimizer(self, rate: float) -> Any:
+        return torch.optim.AdamW(self.trained, lr=rate, fused=True)
+
+    def answers(self, batch: Sequence[Example]) -> tuple[Any, Any]:
+        """The logits and the targets, a row for each example."""
+        inputs = padded([example["inputs"] for example in batch], -1)
+        targets = padded([example["targets"] for example in batch], IGNORED)
+        targets[targets < 0] = IGNORED
+        if self.head is Head.CAUSAL_LM:  # needs no mask for padding at the end, and no logits for the prompt
+            targets = targets[:, int((targets >= 0).any(0).int().argmax()) :]
+            options = {"logits_to_keep": targets.shape[1], "use_cache": False}
+        else:
+            options = {"attention_mask": (inputs >= 0).long()}
+        with torch.autocast("cpu", torch.bfloat16, enabled=self.bfloat16):
+            logits = self.network(input_ids=inputs.clamp(min=0), **options).logits
+        return logits.float().reshape(*targets.shape, -1), targets
+
+    def loss(self, batch: Sequence[Example], reduction: str = "mean") -> Any:
+        logits, targets = self.answers(batch)
+        return torch.nn.functional.cross_entropy(logits.flatten(0, 1), targets.flatten(), reduction=reduction)
+
+    def step(self, batch: Sequence[Example], optimizer: Any) -> None:
+        self.loss(batch).backward()
+        torch.nn.utils.clip_grad_norm_(self.trained, 1.0)
+        optimizer.step()
+        optimizer.zero_grad()
+
+    def validation_loss(self, examples: Sequence[Example]) -> float:
+        with torch.no_grad():
+            size = 2 if self.head is Head.CAUSAL_LM else 16
+            total = sum(float(self.loss(batch, "sum")) for batch in by_length(examples, size))
+        return total / sum(target >= 0 for example in examples for target in example["targets"])
+
+
+class PrivateModel(Model):
+    """A classifier under Opacus' DP-SGD. A sampled batch is computed in parts of like length."""
+
+    PART = 16
+
+    def __init__(self, name: str, classes: int, noise: float, expected_batch: int) -> None:
+        super().__init__(name, Head.SEQ_CLS, classes, lora=True)
+        self.noise, self.expected_batch = noise, expected_batch
+        self.network = importlib.import_module("opacus").GradSampleModule(self.network)
+        for module in self.network.modules():  # Opacus hooks only what is in training mode
+            module.training = isinstance(module, torch.nn.Linear)
+
+    def optimizer(self, rate: float) -> Any:
+        return importlib.import_module("opacus.optimizers").DPOptimizer(
+            super().optimizer(rate),
+            noise_multiplier=self.noise,
+            max_grad_norm=1.0,
+            expected_batch_size=self.expected_batch,
+        )
+
+    def step(self, batch: Sequence[Example], optimizer: Any) -> None:
+        parts = by_length(batch, self.PART)
+        for part in parts:
+            optimizer.signal_skip_step(part is not parts[-1])
+            self.loss(part).backward()
+            optimizer.step()
+            optimizer.zero_grad()

@@ -1,0 +1,91 @@
+package io.tributary.lab;
+
+import io.tributary.cli.Usage;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.store.ScratchDirectory;
+import io.tributary.lab.bench.PyTorchPeer;
+import io.tributary.lab.finetune.JobComparison;
+import io.tributary.lab.finetune.Material;
+import io.tributary.lab.finetune.PlayData;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bench federation}: a whole fine-tuning job beside Flower's. */
+@Command(
+    name = "federation",
+    description =
+        "One whole federated LoRA job, then the same in Flower with PEFT: time, bytes and memory.",
+    footer = {
+      "",
+      "Example:",
+      "  tributary bench federation --python peers/bin/python --sites north.csv,south.csv"
+    })
+final class BenchFederationCommand extends Benchmark {
+  @Option(
+      names = "--python",
+      description =
+          "One with lab/peers/requirements.txt. Default: "
+              + PyTorchPeer.VARIABLE
+              + ", or the system's.")
+  private String python;
+
+  @Option(names = "--model", description = "Default: ${DEFAULT-VALUE}.")
+  private String model = Material.TEXT_MODEL;
+
+  @Option(
+      names = "--sites",
+      split = ",",
+      paramLabel = "FILE",
+      description =
+          "CSV files with the header text,label and a record to a line, each with all classes. Default: two with Shakespeare's speeches.")
+  private List<Path> sites;
+
+  @Option(names = "--rounds", description = "Default: ${DEFAULT-VALUE}.")
+  private int rounds = 10;
+
+  private record Result(JobComparison.Side ours, JobComparison.Side peer) {}
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Usage.requireRange("--rounds", rounds, 1, 100);
+    String found = PyTorchPeer.pythonWith(python, List.of("torch", "transformers", "peft", "flwr"));
+    try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {
+      scratch.endFirst(
+          () -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly));
+      JobComparison job =
+          new JobComparison(
+              model,
+              sites == null ? PlayData.texts(scratch.path(), 2) : sites,
+              rounds,
+              scratch.path());
+      LiveLine.show("job 1 of 2: Tributary");
+      JobComparison.Side ours = job.ours();
+      LiveLine.show("job 2 of 2: Flower");
+      JobComparison.Side peer = job.flower(found);
+      return print(
+          new Result(ours, peer),
+          out -> {
+            for (JobComparison.Side side : List.of(ours, peer)) {
+              out.printf(
+                  Locale.ROOT,
+                  "%-14s %6.1f s, %.1f MB up, %.1f MB down, %.0f MB in all processes, validation loss %.3f%n",
+                  side.name(),
+                  side.seconds(),
+                  side.upBytes() / 1e6,
+                  side.downBytes() / 1e6,
+                  side.peakBytes() / 1e6,
+                  side.loss());
+            }
+            out.printf(
+                Locale.ROOT,
+                "Ours / Flower's: time %.2f, memory %.2f. Only our bytes down include the base model.%n",
+                ours.seconds() / peer.seconds(),
+                (double) ours.peakBytes() / (double) peer.peakBytes());
+          });
+    }
+  }
+}

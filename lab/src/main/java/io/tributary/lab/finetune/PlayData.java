@@ -1,0 +1,67 @@
+package io.tributary.lab.finetune;
+
+import io.tributary.common.store.Json;
+import io.tributary.examples.shakespeare.SpeakingRole;
+import io.tributary.examples.shakespeare.SpokenPlays;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/**
+ * The benchmarks' data where the user names none, from the three plays that come with the program.
+ */
+public final class PlayData {
+  private PlayData() {}
+
+  private record Speech(SpeakingRole role, String text) {}
+
+  private static List<Speech> speeches(int leastCharacters, int mostCharacters) throws IOException {
+    List<Speech> all = new ArrayList<>();
+    for (SpeakingRole role : SpokenPlays.read()) {
+      Stream.of(role.text().split("\n\n", -1))
+          .filter(text -> text.length() >= leastCharacters && text.length() <= mostCharacters)
+          .distinct()
+          .forEach(text -> all.add(new Speech(role, text.strip().replace('\n', ' '))));
+    }
+    Collections.shuffle(all, new Random(0));
+    return all;
+  }
+
+  /** Writes conversations in which a role is asked for a speech. */
+  public static Path conversations(Path directory) throws IOException {
+    List<String> lines = new ArrayList<>();
+    for (Speech speech : speeches(150, 700)) {
+      lines.add(
+          Json.MAPPER.writeValueAsString(
+              Map.of(
+                  "messages",
+                  List.of(
+                      Map.of(
+                          "role", "user", "content", "What does " + speech.role().name() + " say?"),
+                      Map.of("role", "assistant", "content", speech.text())))));
+    }
+    return Files.write(directory.resolve("chat.jsonl"), lines);
+  }
+
+  /** Writes short speeches with their play as the label, dealt out to a file for each site. */
+  public static List<Path> texts(Path directory, int sites) throws IOException {
+    List<Speech> all = speeches(15, 250);
+    List<Path> files = new ArrayList<>();
+    for (int site = 0; site < sites; site++) {
+      StringBuilder csv = new StringBuilder("text,label\n");
+      for (int at = site; at < all.size(); at += sites) {
+        csv.append(
+            "\"%s\",%s\n"
+                .formatted(all.get(at).text().replace("\"", "\"\""), all.get(at).role().play()));
+      }
+      files.add(Files.writeString(directory.resolve("texts-" + site + ".csv"), csv));
+    }
+    return files;
+  }
+}
