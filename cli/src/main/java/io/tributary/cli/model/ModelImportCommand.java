@@ -168,6 +168,10 @@ final class ModelImportCommand extends Verb {
           view.printSummary(writer);
           list(writer, "made anew", fresh);
           list(writer, "left out", leftOut);
+          if (!leftOut.isEmpty()
+              && CheckpointImport.sourceOf(new ModelDirectory(out)).isPresent()) {
+            list(writer, "kept whole", List.of("for predict, model.from and model export"));
+          }
         });
   }
 

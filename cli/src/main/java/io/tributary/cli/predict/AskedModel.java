@@ -10,6 +10,7 @@ import io.tributary.common.store.Json;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.pretrained.BaseTokenizers;
+import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,8 @@ import java.util.stream.IntStream;
 record AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
   static AskedModel at(Path path) {
     if (!isHuggingFace(path)) {
-      ModelDirectory directory = new ModelDirectory(path);
+      ModelDirectory named = new ModelDirectory(path);
+      ModelDirectory directory = CheckpointImport.sourceOf(named).orElse(named);
       ModelDescription description = directory.description();
       return new AskedModel(path, description, () -> directory.weights(description));
     }

@@ -42,6 +42,11 @@ public record CheckpointImport(Path from, String name, String revision) {
       HeadRules.Kind head = options.head();
       if (!checkpoint.isPlain() || options.pooling() == HeadRules.Pooling.FAMILY) {
         return true;
+      } else if (head == null
+          && revision == null
+          && Files.exists(from.resolve(SourceFiles.TOKENIZER))) {
+        return false; // jobs of both releases name this import's digest; keepIn saves a trained
+                      // head
       } else if (head == null || head == HeadRules.Kind.CLASSIFICATION) {
         return options.classes() == null
             && options.pooling() == null

@@ -46,7 +46,9 @@ class CheckpointImportTest {
   }
 
   private ModelDirectory imported(CheckpointImport source) throws IOException {
-    assertThat(source.isNeededFor(ImportOptions.DEFAULTS)).isTrue();
+    assertThat(
+            new CheckpointImport(source.from(), "m", "commit").isNeededFor(ImportOptions.DEFAULTS))
+        .isTrue();
     assertThat(source.write(directory.resolve("ours"), ImportOptions.DEFAULTS)).isEmpty();
     return new ModelDirectory(directory.resolve("ours"));
   }
@@ -164,5 +166,17 @@ class CheckpointImportTest {
       assertThatThrownBy(() -> model.edit().tuning(TuningRules.FULL).build())
           .hasMessageContaining("choose model.tuning.kind lora");
     }
+  }
+
+  @Test
+  void aClassifierThatTheReleasesImportedStaysFlatAndKeepsItsHeadBesideThat() throws IOException {
+    CheckpointImport source = bertFor("SequenceClassification", 2);
+    assertThat(source.isNeededFor(ImportOptions.DEFAULTS)).isFalse();
+    PretrainedModel flat = PretrainedImport.read(source.from(), ImportOptions.DEFAULTS);
+    ModelDirectory ours = new ModelDirectory(directory.resolve("ours"));
+    flat.write(ours.path());
+    source.keepIn(ours, flat);
+    assertThat(CheckpointImport.sourceOf(ours).orElseThrow().description().classes())
+        .containsExactly("O", "B-PER");
   }
 }
