@@ -28,7 +28,9 @@ public record ProbabilityPlot(
   private record Axis(double step, int steps, int from, int to) {
     static Axis upTo(double most, int from, int to) {
       double end = most > 0 ? most : 1;
-      double step = Svg.step(end);
+      double step =
+          Svg.step(end * (BOTTOM - TOP) / Math.abs(to - from)); // more ticks if it is long
+
       return new Axis(step, (int) Math.ceil(end / step), from, to);
     }
 
