@@ -18,7 +18,7 @@ enum ColumnRoles {
           "(?i)no?|(no|not|non)[-_ ].*|none|false|neg(ative)?|absent|alive|living|surviv(ed|or)|censored|control|healthy|well|normal|benign|good|nein");
   private static final Pattern AN_EVENT =
       Pattern.compile(
-          "(?i)y(es)?|true|pos(itive)?|dead|death|died|deceased|event|case|ill|sick|diseased?|relapsed?");
+          "(?i)yes|true|pos(itive)?|dead|death|died|deceased|event|case|ill|sick|diseased?|relapsed?");
 
   private final Pattern names;
 
