@@ -98,7 +98,7 @@ final class SiteAnalysis<S> {
         .findFirst()
         .map(
             broken ->
-                "this site's rows break the rule that %s. Its log and `tributary client explain` say more; see Disclosure rules in docs/reference/analyses.md"
+                "this site's rows break the rule that %s. Its log and `tributary client explain` say more. For small counts, see least-cell and cells: pooled in docs/reference/analyses.md"
                     .formatted(broken.rule()));
   }
 

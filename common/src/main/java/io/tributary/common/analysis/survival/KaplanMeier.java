@@ -171,7 +171,7 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
     warnings.add(
         "times are rounded up to the grid, and follow-up is censored at "
             + Word.of(rules.grid().end())
-            + ": a coarse grid makes survival look longer");
+            + ": medians and their bounds are rounded up too, so a coarse grid makes survival look longer");
     if (times.size() < points.length) {
       warnings.add(
           "the grid's %s intervals are merged into %s, so that no count is between 0 and %s%s"
