@@ -12,7 +12,6 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.coordinator.job.JobSummary;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,8 +34,11 @@ class DeployedAnalysisTest extends ExampleFederation {
       """;
 
   @BeforeEach
-  void threeSites() throws IOException {
+  void threeSites() throws Exception {
     federate("patients");
+    closeAll();
+    change("coordinator.yaml", "home: ", "spool: {keep: true}\nhome: ");
+    serve();
     List<String> rows =
         Files.readAllLines(
             Files.copy(
@@ -104,6 +106,8 @@ class DeployedAnalysisTest extends ExampleFederation {
     run(0, "job resume odds --config ~coordinator.yaml");
     JobSummary summary = coordinator.jobs().ended("odds").get();
     assertThat(summary.outcome()).isEqualTo("completed");
+    assertThat(run(0, "log replay odds --config ~coordinator.yaml"))
+        .contains(summary.modelDigest().substring(0, 12));
     assertThat(
             json("simulate --job ~job.yaml --data ~rows.csv --site-column site --dropout 0.3")
                 .toString())
