@@ -116,7 +116,6 @@
     <dependency>
       <groupId>io.tributary</groupId>
       <artifactId>tributary-examples</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.github.siom79.japicmp</groupId>

@@ -254,7 +254,9 @@ public final class PyTorchPeer {
     ProcessBuilder builder = new ProcessBuilder(command);
     OUR_SETTINGS.forEach(builder.environment().keySet()::remove);
     builder.environment().put("OMP_NUM_THREADS", String.valueOf(threads));
-    builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
+    builder
+        .environment()
+        .remove("PYTHONDONTWRITEBYTECODE"); // or each start may compile PyTorch anew
     builder.environment().putAll(environment());
     return builder;
   }
