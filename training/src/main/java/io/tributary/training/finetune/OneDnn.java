@@ -71,6 +71,7 @@ final class OneDnn {
     ComputeThreads.alone(
         () -> {
           Deque<Runnable> made = new ArrayDeque<>();
+          @SuppressWarnings("unchecked") // its empty list of classes
           PointerScope scope = new PointerScope();
           try {
             matmul(term, c, made);
