@@ -4,12 +4,19 @@ from pathlib import Path
 
 import torch
 from safetensors.torch import save_file
+from transformers.models.auto.tokenization_auto import TOKENIZER_MAPPING_NAMES
 
 from . import Json, RefusedError
 from .forward import Forward
 from .tuned import Tuned
 
 TASKS = {"causal-lm": "CAUSAL_LM", "masked-lm": None, "token-classification": "TOKEN_CLS"}
+
+
+def tokenizer_class(tuned: Tuned) -> str:
+    config = tuned.model.config
+    usual = TOKENIZER_MAPPING_NAMES.get(config.model_type) or "PreTrainedTokenizerFast"
+    return str(getattr(config, "tokenizer_class", None) or usual)
 
 
 def require_finite(tensors: dict[str, torch.Tensor]) -> None:

@@ -11,7 +11,7 @@ import transformers
 from . import Json, RefusedError, checkpoint
 from .decoding import Decoder
 from .describe import describe
-from .export import export
+from .export import export, tokenizer_class
 from .forward import NO_TARGET, Forward
 from .tuned import Tuned
 
@@ -67,7 +67,7 @@ class Loaded:
 
     def export(self, body: Json) -> tuple[Json, torch.Tensor]:
         export(self.tuned, self.forward, body)
-        return {}, NOTHING
+        return {"tokenizer": tokenizer_class(self.tuned)}, NOTHING
 
 
 def usable_gpu() -> bool:

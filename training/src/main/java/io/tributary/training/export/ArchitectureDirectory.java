@@ -31,15 +31,17 @@ final class ArchitectureDirectory {
         TunedDirectory.namePadding(base.tokenizer(), padding, files);
       }
     }
+    String tokenizer =
+        new TorchExport(
+                plan.asAdapter(),
+                plan.type() != WeightType.F32,
+                plan.classes(),
+                padding.isEmpty() ? null : padding.get("pad_token_id").asInt())
+            .write(config, weights, directory);
     if (plan.asAdapter()) {
       TunedDirectory.keepOnlyForAdapter(files);
+      TunedDirectory.nameTokenizer(tokenizer, files);
     }
-    new TorchExport(
-            plan.asAdapter(),
-            plan.type() != WeightType.F32,
-            plan.classes(),
-            padding.isEmpty() ? null : padding.get("pad_token_id").asInt())
-        .write(config, weights, directory);
     try (Stream<Path> written = Files.list(directory)) {
       for (Path file : written.toList()) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {

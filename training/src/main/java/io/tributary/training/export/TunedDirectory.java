@@ -187,7 +187,7 @@ record TunedDirectory(
   }
 
   /** An adapter has no config.json, from which the class and its special tokens would follow. */
-  private static void nameTokenizer(String usual, Map<String, byte[]> files) throws IOException {
+  static void nameTokenizer(String usual, Map<String, byte[]> files) throws IOException {
     ObjectNode settings = keys(files, TOKENIZER_CONFIG);
     if (!settings.hasNonNull("tokenizer_class")) {
       settings.put("tokenizer_class", usual);

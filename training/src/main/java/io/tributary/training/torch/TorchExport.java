@@ -17,8 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record TorchExport(
     boolean adapter, boolean half, @Nullable List<String> classes, @Nullable Integer padding) {
-  /** Writes into a directory that exists. */
-  public void write(TransformerConfig config, float[] weights, Path directory) {
+  /**
+   * Writes into a directory that exists, and returns the name of the model's class of tokenizer.
+   */
+  public String write(TransformerConfig config, float[] weights, Path directory) {
     Map<String, Object> order = Json.fields(this);
     order.put("directory", directory.toAbsolutePath().toString());
     order.put("output", config.base().architecture().output());
@@ -28,7 +30,7 @@ public record TorchExport(
     order.put("revision", config.base().revision());
     try (TorchModel model =
         new TorchModel(LocalTorch.runtime(), config, ComputeThreads.count(), false)) {
-      model.ask("export", order, weights, TorchProcess.NOTHING);
+      return model.ask("export", order, weights, TorchProcess.NOTHING).path("tokenizer").asText();
     }
   }
 }

@@ -1,0 +1,138 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.client.data.DataSource;
+import io.tributary.client.train.EvaluationTask;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.TaskControl;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.tensor.Layout;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.JobFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A job that differs from a plain one by its line {@code privacy}. */
+@Timeout(300)
+class PrivateFineTuningTest {
+  private static final String DP_SGD = "protect: record, epsilon: 8, delta: 1.0e-5";
+  private static Workspace here;
+
+  @BeforeAll
+  static void writeFiles(@TempDir Path directory) throws IOException {
+    here = new Workspace(directory);
+    TinyAssistant.write("llama", directory);
+    for (String site : List.of("a", "b", "c")) {
+      here.write("chat/" + site + ".jsonl", TinyAssistant.conversations(150));
+      here.write("classes/" + site + ".csv", "text,label\n" + "fine,good\npoor,bad\n".repeat(75));
+    }
+  }
+
+  private static JobSpec job(String tuning, String more) throws IOException {
+    return JobFiles.read(
+        here.write(
+            "job.yaml",
+            "{name: a, rounds: 1, model: {from: llama, tuning: {%s}}, %s}"
+                .formatted(tuning, more)));
+  }
+
+  static Stream<Arguments> allCombinations() {
+    return Stream.of("chat", "classes")
+        .flatMap(
+            data ->
+                Stream.of(DP_SGD, "masked: true", DP_SGD + ", masked: true")
+                    .flatMap(
+                        privacy ->
+                            Stream.of(false, true)
+                                .map(frozen -> Arguments.of(data, privacy, frozen))));
+  }
+
+  /** The loss is measured without noise, by a plain job on the same model. */
+  @ParameterizedTest
+  @MethodSource("allCombinations")
+  void itLearnsWithTheDefaultRateAndBatch(
+      String data, String privacy, boolean frozen, @TempDir Path out) throws IOException {
+    String task = data.equals("chat") ? "data: {}" : "data: {classes: [bad, good]}";
+    JobSpec plain = job("freeze-a: " + frozen, task);
+    job("freeze-a: " + frozen, task + ", local: {steps: 4}, privacy: {" + privacy + "}");
+    here.run(
+        0,
+        "simulate --job ~job.yaml --data ~%s --out %s%s"
+            .formatted(data, out.resolve("run"), privacy.contains("masked") ? " --masks" : ""));
+    ModelDirectory model = ModelDirectory.at(out.resolve("run"));
+    Layout layout = model.description().config().layout();
+    assertThat(layout.tensors().stream().anyMatch(tensor -> tensor.name().endsWith(".lora.down")))
+        .isNotEqualTo(frozen);
+    try (ModelTrainer site = site(data)) {
+      ToDoubleFunction<float[]> loss =
+          weights ->
+              site.evaluate(new EvaluationTask(plain, 1, weights), new Unwatched()).lossTotal();
+      assertThat(loss.applyAsDouble(model.weights(model.description())))
+          .isLessThan(0.99 * loss.applyAsDouble(InitialWeights.create(layout, plain.seed())));
+    }
+  }
+
+  private static ModelTrainer site(String data) {
+    String source =
+        data.equals("chat")
+            ? "{path: '%s/chat/a.jsonl'}"
+            : "{path: '%s/classes/a.csv', text: text, label: label}";
+    return ModelTrainer.watching(
+        ConfigReader.readYamlText(
+            source.formatted(here.directory()).getBytes(StandardCharsets.UTF_8),
+            DataSource.class,
+            "data"),
+        null,
+        new TrainingEngine(),
+        true);
+  }
+
+  @Test
+  void aConversationIsOneRecordHoweverManyTurnsItHas() throws IOException {
+    try (ModelTrainer site = site("chat")) {
+      assertThat(site.records(job("", "privacy: {" + DP_SGD + "}")).records().count())
+          .isEqualTo(150);
+    }
+  }
+
+  @Test
+  void dpSgdFreezesAAndLowersItsRateInALongJob() throws IOException {
+    JobSpec brief = job("", "privacy: {" + DP_SGD + "}");
+    assertThat(brief.model().tuning().freezesA()).isTrue();
+    assertThat(job("", "local: {steps: 400}, privacy: {" + DP_SGD + "}").local().learningRate())
+        .isEqualTo(brief.local().learningRate() / 2);
+    assertThat(job("", "privacy: {masked: true}").model().tuning().freezesA()).isFalse();
+  }
+
+  @Test
+  void whatAPrivateJobStatesGoesBeforeItsDefaults() throws IOException {
+    LocalTraining local =
+        job("", "local: {batch-size: 3, learning-rate: 0.5}, privacy: {" + DP_SGD + "}").local();
+    assertThat(local.batchSize()).isEqualTo(3);
+    assertThat(local.learningRate()).isEqualTo(0.5);
+  }
+
+  private record Unwatched() implements TaskControl {
+    @Override
+    public void progress(long done, long total) {}
+
+    @Override
+    public void checkNotCancelled() {}
+  }
+}

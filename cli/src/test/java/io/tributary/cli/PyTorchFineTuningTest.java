@@ -1,0 +1,119 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.coordinator.job.JobSummary;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Jobs with {@code model.from} on the PyTorch engine, by the commands that people give. */
+@Timeout(600)
+class PyTorchFineTuningTest extends ExampleFederation {
+  private static final String PYTHON = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
+  private static final String CLASSES = "data: {classes: [visit, bill]}";
+  private static final String PRIVATE = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5";
+
+  @BeforeEach
+  void writeCheckpoints() throws IOException {
+    TinyAssistant.write("llama", directory);
+    TinyAssistant.write("mistral", directory);
+  }
+
+  @AfterEach
+  void forgetPython() {
+    System.clearProperty("tributary.python");
+  }
+
+  private static void usePython() {
+    assumeTrue(
+        PYTHON != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with transformers and PEFT");
+    System.setProperty("tributary.python", PYTHON);
+  }
+
+  private void job(String name, String type, String more) throws IOException {
+    Files.writeString(
+        directory.resolve("job.yaml"),
+        "{name: %s, rounds: 2, model: {from: %s}, local: {steps: 3, batch-size: 4}, %s}"
+            .formatted(name, type, more));
+  }
+
+  private JobSummary submit(String name, String type, int quorum, String more) throws Exception {
+    job(
+        name,
+        type,
+        CLASSES + ", round: {cohort: 2, quorum: %d, max-attempts: 1}%s".formatted(quorum, more));
+    run(0, "job submit --job ~job.yaml --config ~coordinator.yaml");
+    JobSummary summary = coordinator.jobs().ended(name).get();
+    assertThat(summary.outcome()).as(summary.reason()).isEqualTo("completed");
+    return summary;
+  }
+
+  @Test
+  void aSubmitterWithoutPythonLearnsWhatToInstall() throws IOException {
+    System.setProperty("tributary.python", directory.resolve("no-python").toString());
+    Files.writeString(directory.resolve("talks.jsonl"), TinyAssistant.conversations(20));
+    job("a", "mistral", "seed: 1");
+    assertThat(run(1, "simulate --job ~job.yaml --data ~talks.jsonl --sites 2"))
+        .contains("pip install torch transformers peft", "TRIBUTARY_PYTHON");
+  }
+
+  @Test
+  @Tag("slow")
+  void sitesWithBothEnginesShareAJobAndOnlyPyTorchTakesAnotherArchitecture() throws Exception {
+    usePython();
+    federate("messages");
+    change(
+        "north.yaml",
+        "training:",
+        "engine: {kind: pytorch, device: cpu, python: '" + PYTHON + "'}\ntraining:");
+    start("north", "south");
+    JobSummary mixed = submit("mixed", "llama", 2, "");
+    Path sites = Files.createDirectory(directory.resolve("sites"));
+    for (String file : List.of("north.csv", "south.csv")) {
+      Files.copy(directory.resolve(file), sites.resolve(file));
+    }
+    JsonNode onDl4j = json("simulate --job ~job.yaml --data ~sites --label topic");
+    assertThat(mixed.modelDigest()).isNotEqualTo(onDl4j.get("modelDigest").asText());
+    assertThat(mixed.heldOutLossFinal())
+        .isCloseTo(onDl4j.get("finalLoss").asDouble(), within(1e-3));
+
+    JobSummary other = submit("other", "mistral", 1, ", " + PRIVATE + "}");
+    assertThat(run(0, "job show other --config ~coordinator.yaml"))
+        .containsPattern("south.*pip install torch transformers peft");
+    assertThat(directory.resolve("north-home/privacy/spend"))
+        .content()
+        .contains("\"kind\":\"train\"");
+    assertThat(run(0, "predict --data ~new.csv --model " + other.modelDirectory()))
+        .contains("probability of bill");
+  }
+
+  @Test
+  @Tag("slow")
+  void anotherArchitectureIsSimulatedWithBothProtectionsAndExported() throws IOException {
+    usePython();
+    Files.writeString(directory.resolve("talks.jsonl"), TinyAssistant.conversations(300));
+    job("a", "mistral", PRIVATE + ", masked: true}");
+    run(0, "simulate --job ~job.yaml --data ~talks.jsonl --sites 3 --masks --out ~run");
+    run(0, "model merge --model ~run --out ~merged");
+    assertThat(run(0, "model show --model ~merged")).contains("q_proj.weight");
+    run(0, "generate --model ~run --chat --prompt 7? --temperature 0 --max-tokens 6");
+    run(0, "model export --model ~run --format peft --out ~adapter");
+    assertThat(directory.resolve("adapter/adapter_config.json"))
+        .content()
+        .contains("CAUSAL_LM", "q_proj");
+    assertThat(directory.resolve("adapter/tokenizer_config.json"))
+        .content()
+        .contains("tokenizer_class", "chat_template");
+    assertThat(run(0, "model show --model ~run")).contains("q_proj.lora.up");
+  }
+}
