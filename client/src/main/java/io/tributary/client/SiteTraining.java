@@ -27,8 +27,8 @@ public record SiteTraining(Integer steps, Integer threads, String precision) {
 
   /** Checks the numbers. */
   public SiteTraining {
-    if (precision != null) {
-      Precision unusedButChecked = Precision.of(PRECISION, precision);
+    if (precision != null && Precision.of(PRECISION, precision) == Precision.AUTO) {
+      precision = null;
     }
     if (threads != null) {
       Checks.range("training.threads", threads, 1, MAX_THREADS);
