@@ -163,6 +163,12 @@ class JobChoicesTest {
     }
     // It comes with model.from alone: ModelFromTest.
     all.remove(HeadRules.Pooling.FAMILY);
+    // So do these: TextTasksTest.
+    all.removeAll(
+        List.of(
+            HeadRules.Kind.TOKEN_CLASSIFICATION,
+            HeadRules.Kind.MULTI_LABEL,
+            HeadRules.Kind.REGRESSION));
     assertThat(CHOICES.stream().map(Choice::chosen)).containsExactlyInAnyOrderElementsOf(all);
   }
 

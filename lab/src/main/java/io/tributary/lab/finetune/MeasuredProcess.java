@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /** A child process that prints JSON objects, one to a line, and whose memory is watched. */
 final class MeasuredProcess implements AutoCloseable {
@@ -59,6 +60,10 @@ final class MeasuredProcess implements AutoCloseable {
   long peakBytes() {
     peakBytes = Math.max(peakBytes, ResidentMemory.peakBytes(process.pid()));
     return peakBytes;
+  }
+
+  double processorSeconds() {
+    return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis() / 1e3;
   }
 
   private String failure() throws IOException {

@@ -32,6 +32,7 @@ public final class StepComparison {
   public record Side(
       String name,
       List<Double> seconds,
+      double processorSeconds,
       double tokensPerSecond,
       long peakBytes,
       @Nullable Double loss,
@@ -117,10 +118,14 @@ public final class StepComparison {
   private List<Side> byTurns(List<MeasuredProcess> processes) throws IOException {
     int turns = plan.turns().size();
     double[][] seconds = new double[processes.size()][turns];
+    double[] processor = new double[processes.size()];
     for (int turn = 0; turn < turns; turn++) {
       LiveLine.show("%s: turn %s of %s".formatted(plan.workload(), turn + 1, turns));
       for (int side = 0; side < seconds.length; side++) {
-        seconds[side][turn] = processes.get(side).ask().get("seconds").asDouble();
+        MeasuredProcess process = processes.get(side);
+        double before = process.processorSeconds();
+        seconds[side][turn] = process.ask().get("seconds").asDouble();
+        processor[side] += turn < Plan.WARMING_TURNS ? 0 : process.processorSeconds() - before;
       }
     }
     List<Side> sides = new ArrayList<>();
@@ -132,6 +137,7 @@ public final class StepComparison {
           new Side(
               end.get("name").asText(),
               DoubleStream.of(timed).boxed().toList(),
+              processor[side],
               (double) plan.usefulTokens() / DoubleStream.of(timed).sum(),
               peak,
               end.hasNonNull("loss") ? end.get("loss").asDouble() : null,
