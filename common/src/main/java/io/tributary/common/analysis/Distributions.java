@@ -38,17 +38,4 @@ public final class Distributions {
     return -new TDistribution(null, (double) df, 1e-13)
         .inverseCumulativeProbability((1 - confidence) / 2);
   }
-
-  /**
-   * McNemar's exact two-sided test, by the pairs in which only the one or only the other is right.
-   */
-  public static double mcNemarP(long one, long other) {
-    return Math.abs(one - other) <= 1
-        ? 1
-        : Math.min(
-            1,
-            2
-                * Beta.regularizedBeta(
-                    0.5, (double) Math.max(one, other), Math.min(one, other) + 1.0));
-  }
 }

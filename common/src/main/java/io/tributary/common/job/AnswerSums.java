@@ -1,11 +1,14 @@
 package io.tributary.common.job;
 
-import io.tributary.common.analysis.Distributions;
+import static io.tributary.common.scores.ClassCounts.firstRanked;
+import static io.tributary.common.scores.ClassCounts.histogram;
+
 import io.tributary.common.config.Checks;
+import io.tributary.common.scores.ClassCounts;
+import io.tributary.common.scores.ClassScores;
+import io.tributary.common.scores.RankHistogram;
 import java.math.BigDecimal;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -29,10 +32,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
   public static final AnswerSums NONE = new AnswerSums(List.of(), List.of());
 
   /** Steps in which probabilities are counted. */
-  public static final int STEPS = 100;
-
-  /** With more classes a report would be long: they get no AUC. */
-  private static final int MAX_RANKED_CLASSES = 100;
+  public static final int STEPS = ClassCounts.STEPS;
 
   private static final double MAX_SUM = 1e100;
   private static final int SUMS_OF_TEXTS = 5;
@@ -78,10 +78,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
     /** Adds one example of a class, with the probability that the model gave each class. */
     public void add(int label, double[] probabilities) {
       int classes = probabilities.length;
-      int answer = mostProbable(probabilities);
-      counts[3 * label]++;
-      counts[3 * answer + 1]++;
-      counts[3 * label + 2] += answer == label ? 1 : 0;
+      ClassCounts.tally(counts, label, probabilities);
       for (int c = firstRanked(classes); c < classes; c++) {
         int step = Math.min(STEPS - 1, (int) (probabilities[c] * STEPS));
         counts[histogram(classes, c) + (c == label ? STEPS : 0) + step]++;
@@ -97,19 +94,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
 
   /** The first of the most probable classes. */
   public static int mostProbable(double[] probabilities) {
-    int answer = 0;
-    for (int c = 1; c < probabilities.length; c++) {
-      answer = probabilities[c] > probabilities[answer] ? c : answer;
-    }
-    return answer;
-  }
-
-  private static int firstRanked(int classes) {
-    return classes == 2 ? 1 : classes > MAX_RANKED_CLASSES ? classes : 0;
-  }
-
-  private static int histogram(int classes, int of) {
-    return 3 * classes + 2 * STEPS * (of - firstRanked(classes));
+    return ClassCounts.mostProbable(probabilities);
   }
 
   private static int length(int classes) {
@@ -267,38 +252,16 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
   }
 
   private Scores ofClasses(List<String> names, long examples) {
-    int classes = names.size();
-    DoubleSummaryStatistics recall = new DoubleSummaryStatistics();
-    List<RankHistogram.Auc> auc = new ArrayList<>();
-    double f1 = 0;
-    int frequent = 0;
-    String onlyAnswer = null;
-    for (int c = 0; c < classes; c++) {
-      long own = counts.get(3 * c);
-      long answered = counts.get(3 * c + 1);
-      double right = counts.get(3 * c + 2).doubleValue();
-      frequent = own > counts.get(3 * frequent) ? c : frequent;
-      onlyAnswer = answered == examples ? names.get(c) : onlyAnswer;
-      if (own > 0) {
-        recall.accept(right / own);
-        f1 += 2 * right / (own + answered);
-      }
-      if (c >= firstRanked(classes) && own > 0 && own < examples) {
-        auc.add(ranked(c, classes).auc(c, classes));
-      }
-    }
-    long allRight = sum(2, 3, classes);
-    long bothRight = counts.get(3 * frequent + 2); // the model, and who always answers that class
-    double accuracy = (double) allRight / examples;
+    ClassScores of = new ClassCounts(counts, ranks).scores(names, examples);
     return new Scores(
         examples,
-        accuracy,
-        recall.getAverage(),
-        f1 / classes,
-        RankHistogram.Auc.mean(auc),
-        names.get(frequent),
-        (double) counts.get(3 * frequent) / examples,
-        onlyAnswer,
+        of.accuracy(),
+        of.balancedAccuracy(),
+        of.macroF1(),
+        of.auc(),
+        of.majority(),
+        of.majorityAccuracy(),
+        of.onlyAnswer(),
         null,
         null,
         null,
@@ -308,30 +271,9 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
         null,
         null,
         null,
-        Interval.wilson(accuracy, (double) examples),
-        RankHistogram.Auc.meanInterval(auc),
-        Distributions.mcNemarP(allRight - bothRight, counts.get(3 * frequent) - bothRight),
-        calibration(names, examples));
-  }
-
-  private Calibration calibration(List<String> names, long examples) {
-    int classes = names.size();
-    Calibration.Counter counter = new Calibration.Counter(names, examples);
-    new RankHistogram(ranks).addTo(counter, classes);
-    for (int c = firstRanked(classes); ranks.isEmpty() && c < classes; c++) {
-      for (int step = 0; step < STEPS; step++) {
-        int at = histogram(classes, c) + step;
-        counter.add((step + 0.5) / STEPS, counts.get(at), counts.get(at + STEPS));
-      }
-    }
-    return counter.calibration();
-  }
-
-  private RankHistogram ranked(int c, int classes) {
-    int at = histogram(classes, c);
-    return ranks.isEmpty()
-        ? RankHistogram.ofSteps(
-            c, classes, counts.subList(at, at + STEPS), counts.subList(at + STEPS, at + 2 * STEPS))
-        : new RankHistogram(ranks);
+        of.accuracyInterval(),
+        of.aucInterval(),
+        of.majorityP(),
+        of.calibration());
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.common.job;
 
+import io.tributary.common.scores.Interval;
 import io.tributary.common.tags.TagSet;
 import java.util.List;
 import java.util.stream.IntStream;

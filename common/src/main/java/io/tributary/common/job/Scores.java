@@ -1,6 +1,8 @@
 package io.tributary.common.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.scores.Calibration;
+import io.tributary.common.scores.Interval;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

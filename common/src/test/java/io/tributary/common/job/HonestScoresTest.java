@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.common.config.Kinds;
+import io.tributary.common.scores.Calibration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;

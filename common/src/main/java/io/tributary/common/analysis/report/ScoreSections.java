@@ -1,10 +1,10 @@
 package io.tributary.common.analysis.report;
 
-import io.tributary.common.job.Calibration;
-import io.tributary.common.job.Interval;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.ProbabilityPlot;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.scores.Calibration;
+import io.tributary.common.scores.Interval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

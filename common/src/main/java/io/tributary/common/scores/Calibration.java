@@ -1,8 +1,9 @@
-package io.tributary.common.job;
+package io.tributary.common.scores;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How often a class occurred, beside the probability that the model gave it.
@@ -12,7 +13,7 @@ import java.util.stream.IntStream;
  *     several; of more, equal widths
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-public record Calibration(String of, List<Group> groups) {
+public record Calibration(@Nullable String of, List<Group> groups) {
   private static final int MOST_GROUPS = 10;
   private static final int EXAMPLES_A_GROUP = 20;
 
@@ -51,7 +52,7 @@ public record Calibration(String of, List<Group> groups) {
     }
 
     /** Null if nothing was added. */
-    Calibration calibration() {
+    @Nullable Calibration calibration() {
       return seen == 0
           ? null
           : new Calibration(

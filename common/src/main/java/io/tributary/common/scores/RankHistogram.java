@@ -1,4 +1,4 @@
-package io.tributary.common.job;
+package io.tributary.common.scores;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A classifier's examples by the log-odds that it gave a class: what the AUC is computed from. In
@@ -17,7 +18,7 @@ import java.util.stream.IntStream;
  *     twice (class · bins + bin), plus 1 if the scores in the bin differ. Then come the examples of
  *     other classes, and those of the class itself
  */
-record RankHistogram(List<Long> counts) {
+public record RankHistogram(List<Long> counts) {
   /** Log-odds beyond this fall into the outer bins. */
   private static final int MOST_LOG_ODDS = 32;
 
@@ -28,12 +29,25 @@ record RankHistogram(List<Long> counts) {
   private static final int LEAST_FOR_DELONG = 10;
 
   /** Fewer for more classes, so that a report always fits one frame. */
-  private static int bins(int classes) {
+  static int bins(int classes) {
     return 2 * MOST_LOG_ODDS * (classes <= 2 ? 64 : classes <= 10 ? 32 : 8);
   }
 
+  static double logOdds(int ranked, double[] probabilities) {
+    double rest = 0; // 1 - p would round to 0
+    for (int c = 0; c < probabilities.length; c++) {
+      rest += c == ranked ? 0 : probabilities[c];
+    }
+    return StrictMath.log(probabilities[ranked] / rest);
+  }
+
+  static int binOf(double logOdds, int bins) {
+    return (int)
+        Math.max(0, Math.min(bins - 1, (logOdds + MOST_LOG_ODDS) * bins / (2 * MOST_LOG_ODDS)));
+  }
+
   /** Sorts examples into bins. */
-  static final class Counter {
+  public static final class Counter {
     private static final class Bin {
       double last;
       boolean differs;
@@ -43,16 +57,11 @@ record RankHistogram(List<Long> counts) {
 
     private final SortedMap<Integer, Bin> bins = new TreeMap<>();
 
-    void add(int ranked, boolean own, double[] probabilities) {
-      double rest = 0; // 1 - p would round to 0
-      for (int c = 0; c < probabilities.length; c++) {
-        rest += c == ranked ? 0 : probabilities[c];
-      }
-      double logOdds = StrictMath.log(probabilities[ranked] / rest);
+    /** Adds an example by the probability of one class, which may be its own. */
+    public void add(int ranked, boolean own, double[] probabilities) {
+      double logOdds = logOdds(ranked, probabilities);
       int all = bins(probabilities.length);
-      int place =
-          (int)
-              Math.max(0, Math.min(all - 1, (logOdds + MOST_LOG_ODDS) * all / (2 * MOST_LOG_ODDS)));
+      int place = binOf(logOdds, all);
       Bin bin = bins.computeIfAbsent(ranked * all + place, any -> new Bin());
       bin.differs |= bin.own + bin.others > 0 && bin.last != logOdds;
       bin.last = logOdds;
@@ -60,7 +69,8 @@ record RankHistogram(List<Long> counts) {
       bin.others += own ? 0 : 1;
     }
 
-    List<Long> counts() {
+    /** Of all that were added. */
+    public List<Long> counts() {
       List<Long> counts = new ArrayList<>();
       bins.forEach(
           (place, bin) ->
@@ -84,7 +94,7 @@ record RankHistogram(List<Long> counts) {
   }
 
   /** The histogram of both parts; empty if one of them has none. */
-  RankHistogram plus(RankHistogram other) {
+  public RankHistogram plus(RankHistogram other) {
     List<Long> sum = new ArrayList<>();
     int i = 0;
     int j = 0;
@@ -108,7 +118,7 @@ record RankHistogram(List<Long> counts) {
   }
 
   /** Whether it holds, for every ranked class, exactly these examples of each class. */
-  boolean fits(long[] ofClass, int firstRanked) {
+  public boolean fits(long[] ofClass, int firstRanked) {
     long[] own = ofClass.clone();
     long examples = Arrays.stream(own).sum();
     long[] others = Arrays.stream(own).map(count -> examples - count).toArray();
@@ -137,7 +147,7 @@ record RankHistogram(List<Long> counts) {
    */
   record Auc(double value, double doubt, Interval interval) {
     /** Of the {@link #mean}. It is on the safe side: as wide as if all classes erred together. */
-    static Interval meanInterval(List<Auc> all) {
+    static @Nullable Interval meanInterval(List<Auc> all) {
       return mean(all) == null
           ? null
           : new Interval(
@@ -146,7 +156,7 @@ record RankHistogram(List<Long> counts) {
     }
 
     /** The mean over classes; null if there is none, or if it cannot be told. */
-    static Double mean(List<Auc> all) {
+    static @Nullable Double mean(List<Auc> all) {
       return all.stream().mapToDouble(Auc::doubt).average().orElse(1) > MOST_DOUBT
           ? null
           : all.stream().mapToDouble(Auc::value).average().orElseThrow();

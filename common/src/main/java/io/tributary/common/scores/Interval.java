@@ -1,4 +1,4 @@
-package io.tributary.common.job;
+package io.tributary.common.scores;
 
 import java.util.Locale;
 
