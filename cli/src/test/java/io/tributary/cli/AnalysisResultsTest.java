@@ -62,6 +62,39 @@ class AnalysisResultsTest extends ExampleFederation {
         .doesNotContain("<b>", "validation loss");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "logistic --label status, 'died,0.333333'",
+    "linear --label follow_up, ',20.16666'",
+    "poisson --label follow_up, ',20.16666'"
+  })
+  void aRegressionOnACategoryPredictsTheMeanOfEachLevel(String options, String mean)
+      throws IOException {
+    run(0, simulation(options + " --covariates =smoker"));
+    Files.writeString(directory.resolve("new.csv"), "id,=smoker\n1,<b>yes\n2,\n");
+    assertThat(run(0, "predict --model ~run --data ~new.csv")).contains(mean, "smoker is missing");
+    assertThat(run(2, "model export --model ~run --format xgboost --out ~m.json"))
+        .contains("method: trees");
+  }
+
+  @Test
+  void treesAreScoredAndPredictDespiteMissingValues() throws IOException {
+    String simulation = simulation("trees --label status");
+    change("j.yaml", "count: 100", "count: 2");
+    assertThat(run(0, simulation))
+        .contains(
+            "AUC", "lower 95%", "than the majority", "Feature importance", "--format xgboost");
+    assertThat(directory.resolve("run/report.html"))
+        .content()
+        .contains("Calibration plot", "Learning curve", "DeLong")
+        .doesNotContain("<b>", "NaN");
+    Files.writeString(directory.resolve("new.csv"), "follow_up,=smoker\nNA,no\n");
+    assertThat(run(0, "predict --model ~run --data ~new.csv"))
+        .contains("survived,0.", "follow_up is missing");
+    assertThat(run(2, "model export --model ~run --format onnx --out ~m"))
+        .contains("--format xgboost");
+  }
+
   @Test
   void curvesAreDrawnAndTabulated() {
     assertThat(run(0, simulation("kaplan-meier --label status --group =smoker")))
@@ -123,7 +156,9 @@ class AnalysisResultsTest extends ExampleFederation {
             .get("analysis");
     assertThat(directory.resolve("site-coefficients.csv")).isNotEmptyFile();
     assertThat(json("job show odds" + remote()).get("analysis")).isEqualTo(analysis);
-    assertThat(run(0, "job status" + remote())).contains("Odds ratios").doesNotContain("validation loss");
+    assertThat(run(0, "job status" + remote()))
+        .contains("Odds ratios")
+        .doesNotContain("validation loss");
     assertThat(run(0, "job show " + train().job() + remote())).contains("(95% CI ", "AUC 95% CI");
     closeAll();
     assertThat(json("job show odds --config ~coordinator.yaml").get("analysis"))

@@ -148,4 +148,25 @@ class DeployedAnalysisTest extends ExampleFederation {
     assertThat(run(3, "job check --config ~coordinator.yaml --job ~job.yaml"))
         .contains("at least 45 rows");
   }
+
+  @Test
+  void treesNeedSecureAggregationAndEndAsTheirSimulation() throws Exception {
+    String trees =
+        JOB.replace(
+            "logistic, outcome: ill",
+            "trees, trees: {count: 2}, outcome: {name: ill, values: [0, 1]}");
+    Files.writeString(directory.resolve("job.yaml"), trees);
+    Files.writeString(directory.resolve("open.yaml"), trees.replace("true", "false"));
+    assertThat(run(3, "client explain --config ~a.yaml --job ~open.yaml"))
+        .contains("policy.unmasked-histograms");
+    assertThat(run(0, "client explain --config ~a.yaml --job ~job.yaml"))
+        .contains("histograms", "at most 16 rounds", "holds: at least 10 rows");
+    start("a", "b", "c");
+    JobSummary summary = outcome(trees);
+    assertThat(summary.outcome()).isEqualTo("completed");
+    assertThat(
+            json("simulate --job ~job.yaml --data ~rows.csv --site-column site --dropout 0.1")
+                .toString())
+        .contains(summary.modelDigest());
+  }
 }

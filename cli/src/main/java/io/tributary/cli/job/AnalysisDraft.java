@@ -7,8 +7,10 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.model.KebabCase;
+import io.tributary.common.model.TreeRules;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -67,23 +69,50 @@ final class AnalysisDraft {
       %s
     round: {cohort: %s}  # how many sites
     """
-            .formatted(
-                Word.yaml(
-                    name != null
-                        ? name
-                        : JobDraft.nameOf(
-                            Objects.toString(label, "") + " " + asked.method, "analysis")),
-                asked.method,
-                String.join("\n  ", lines),
-                sites);
+                .formatted(
+                    Word.yaml(
+                        name != null
+                            ? name
+                            : JobDraft.nameOf(
+                                Objects.toString(label, "") + " " + asked.method, "analysis")),
+                    asked.method,
+                    String.join("\n  ", lines),
+                    sites)
+            + (asked.method == Method.TREES ? masks(sites) : "");
     JobSpec unusedValid = JobSpec.fromYaml(job);
     return job;
+  }
+
+  private static String masks(int sites) {
+    return sites >= PrivacyRules.FEWEST_MEMBERS
+        ? "privacy: {masked: true}  # secure aggregation: a histogram's bin may hold a single row\n"
+        : JobDraft.WARNING
+            + "secure aggregation needs "
+            + PrivacyRules.FEWEST_MEMBERS
+            + " sites. Without it, each site must set policy.unmasked-histograms: true\n";
+  }
+
+  private void trees(ColumnProfile label) {
+    if (isBinary(label)) {
+      event("outcome", label);
+    } else if (label.isNumber()) {
+      number("outcome", label);
+      codes(label).ifPresent(lines::add);
+    } else {
+      lines.add("outcome: " + category(label));
+    }
+    TreeRules usual = TreeRules.DEFAULT;
+    lines.add(
+        "trees: {count: %s, max-depth: %s, learning-rate: %s, validation: %s}  # docs/reference/trees.md"
+            .formatted(usual.count(), usual.maxDepth(), usual.learningRate(), usual.validation()));
   }
 
   private void model(ColumnProfile label) {
     List<ColumnProfile> chosen = chosen(); // first, so that no guess takes one of them
     if (asked.isSurvival()) {
       followUp(label);
+    } else if (asked.method == Method.TREES) {
+      trees(label);
     } else if (asked.method == Method.LOGISTIC) {
       event("outcome", label);
     } else {
@@ -278,19 +307,28 @@ final class AnalysisDraft {
                 ? Word.yaml(column.name())
                 : category(column) + DraftColumns.valueNotes(column)));
     String name = OneLine.of(column.name());
-    if (isAmount(column)
-        && column.isWhole()
-        && column.distinctNumbers() <= MOST_CODES
-        && column.isCategory()) {
-      entry.add(
-          JobDraft.ASSUMED + name + " is an amount; if it holds codes, write " + category(column));
-    }
-    if (!describes && 10 * column.column().gaps() > columns.rows()) {
+    codes(column).ifPresent(entry::add);
+    if (!describes
+        && asked.method != Method.TREES
+        && 10 * column.column().gaps() > columns.rows()) {
       entry.add(
           JobDraft.WARNING
               + name
               + " is missing in more than a tenth of the rows, and the regression leaves those rows out");
     }
     return entry;
+  }
+
+  private Optional<String> codes(ColumnProfile column) {
+    return isAmount(column)
+            && column.isWhole()
+            && column.distinctNumbers() <= MOST_CODES
+            && column.isCategory()
+        ? Optional.of(
+            JobDraft.ASSUMED
+                + OneLine.of(column.name())
+                + " is an amount; if it holds codes, write "
+                + category(column))
+        : Optional.empty();
   }
 }

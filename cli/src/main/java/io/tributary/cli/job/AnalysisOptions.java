@@ -19,7 +19,7 @@ final class AnalysisOptions {
       paramLabel = "COLUMN",
       split = ",",
       description =
-          "The covariates of a regression, or the columns of table-one. Default: all that seem fit.")
+          "The covariates of a regression or of trees, or the columns of table-one. Default: all that seem fit.")
   List<String> covariates;
 
   @Option(

@@ -76,12 +76,22 @@ public final class NextSteps {
     }
     List<String> lines = new ArrayList<>(List.of("What next:"));
     lines.add("  " + command() + " " + use(job.modelConfig(), out, ""));
+    useTrees(job, out).forEach(line -> lines.add("  " + command() + " " + line));
     if (job.model().base() != null && job.model().tuning().kind() == TuningRules.Kind.LORA) {
       lines.add(
           "  %s model export --model %s --format peft --out adapter"
               .formatted(command(), word(shown(out))));
     }
     return lines;
+  }
+
+  private static List<String> useTrees(JobSpec job, Path models) {
+    String model = " --model " + word(shown(models));
+    return job.analysis() == null || job.analysis().trees() == null
+        ? List.of()
+        : List.of(
+            "predict" + model + " --data new.csv --out answers.csv",
+            "model export" + model + " --format xgboost --out trees.json");
   }
 
   private static boolean onlySitesCanUse(JobSpec job) {

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "export",
     description = {
-      "Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX.",
+      "Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX, XGBoost.",
       "LoRA adapters are merged, but for peft. A model that the format cannot hold exactly is refused."
           + " See docs/reference/export.md."
     },
@@ -50,8 +50,8 @@ final class ModelExportCommand extends Verb {
       names = "--format",
       required = true,
       description =
-          "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama, Qwen), dl4j (LSTM) or onnx"
-              + " (tables, images).")
+          "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama, Qwen), dl4j (LSTM), onnx"
+              + " (tables, images) or xgboost (boosted trees).")
   private ModelExport.Format format;
 
   @Option(
@@ -85,6 +85,11 @@ final class ModelExportCommand extends Verb {
     ModelExport export =
         ModelExport.plan(description, format, type, tokenizer == null ? beside : tokenizer);
     long bytes = write(export, model, description);
+    if (format == ModelExport.Format.XGBOOST && !out.toString().endsWith(".json")) {
+      err()
+          .println(
+              "warning: XGBoost tells the format by the name of the file: let it end in .json");
+    }
     Exported exported =
         new Exported(
             out.toString(),

@@ -17,6 +17,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextRows;
 import io.tributary.client.data.cells.Numeral;
+import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
@@ -123,6 +124,7 @@ final class PredictCommand extends Verb {
   private final Counted shown = new Counted();
   private List<String> classes = List.of(); // none for a number
   private boolean multiLabel;
+  private boolean ofAnalysis;
   private char point; // before decimals, as the table has it
   private int rows;
   private int unanswered;
@@ -132,8 +134,14 @@ final class PredictCommand extends Verb {
     AskedModel asked = AskedModel.at(model);
     ModelDescription description = asked.description();
     TableConfig table = description.table();
+    Optional<FittedModel> fitted = AnalysisAnswers.model(asked);
+    ofAnalysis = fitted.isPresent();
     Usage.require(
-        table != null
+        !ofAnalysis || !explain,
+        "--explain is for neural networks: `tributary model show` prints the coefficients or feature importance of an analysis");
+    Usage.require(
+        ofAnalysis
+            || table != null
             || (description.config() instanceof TextModelConfig texts
                 && !texts.head().languageModel()),
         model
@@ -143,9 +151,9 @@ final class PredictCommand extends Verb {
         table != null || !explain,
         "--explain is for tables, but the model reads texts: leave it out");
     Usage.require(
-        table == null || text == null,
+        (table == null && !ofAnalysis) || text == null,
         "--text is for texts, but the model reads a table: leave it out");
-    classes = asked.classes();
+    classes = fitted.map(FittedModel::classes).orElseGet(asked::classes);
     multiLabel = Objective.of(description.config()) == Objective.MULTI_LABEL;
     boolean tags = Objective.of(description.config()) == Objective.TOKEN_CLASSIFICATION;
     Usage.require(
@@ -164,7 +172,11 @@ final class PredictCommand extends Verb {
           .println(
               "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
     }
-    if (table != null && table.image() != null) {
+    if (ofAnalysis) {
+      Table read = tables.read(data);
+      AnalysisAnswers answers = new AnalysisAnswers(fitted.orElseThrow(), read, this::warn);
+      write(read, cells -> answers.of(rows));
+    } else if (table != null && table.image() != null) {
       Usage.require(!explain, "--explain is for tables, but the model reads images: leave it out");
       answerPictures(table, asked.weights().get());
     } else if (table != null) {
@@ -410,16 +422,23 @@ final class PredictCommand extends Verb {
       unanswered++;
       cells.addAll(Collections.nCopies(1 + classes.size(), ""));
     } else if (classes.isEmpty()) {
-      cells.add(Word.of(values[0]).replace('.', point));
+      cells.add(number(values[0]));
     } else {
       cells.add(chosen(values));
-      Arrays.stream(values).forEach(value -> cells.add(probability(value).replace('.', point)));
+      Arrays.stream(values).forEach(value -> cells.add(number(value)));
     }
     if (explain) {
       cells.add(answer.explanation());
     }
     cells.add(answer.note());
     return cells;
+  }
+
+  private String number(double value) {
+    return (ofAnalysis
+            ? AnalysisAnswers.text(value)
+            : classes.isEmpty() ? Word.of(value) : probability(value))
+        .replace('.', point);
   }
 
   private String chosen(double[] probabilities) {

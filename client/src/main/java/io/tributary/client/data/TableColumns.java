@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.wire.SiteCheck;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -30,6 +31,26 @@ public final class TableColumns {
     repeatsPersons =
         exact.source().person() != null
             && Table.ofPersons(exact.source(), DataLimits.standard()).rows() < exact.rows();
+  }
+
+  /**
+   * The {@link #values} of rows to predict for.
+   *
+   * @throws io.tributary.common.config.UserErrorException unless every row is understood
+   */
+  public static List<double[]> toPredict(
+      Table table, List<AnalysisRules.Variable> inputs, Consumer<DataProblem> warnings) {
+    Table exact = table.exact();
+    int[] all = IntStream.range(0, exact.rows()).toArray();
+    TableReading read =
+        new TableReading(
+                exact,
+                IntStream.of(all),
+                inputs.stream().map(AnalysisRules.Variable::feature).toList(),
+                null)
+            .understood();
+    read.problems(false).forEach(warnings);
+    return read.exactColumns(all);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tributary.common.analysis;
 import io.tributary.common.analysis.result.Findings;
 import io.tributary.common.model.AnalysisRules;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -110,4 +111,9 @@ public interface Analysis<S> {
 
   /** What a state that is {@link Done} says. */
   Findings findings(S state, List<String> sites);
+
+  /** The model in a state that is {@link Done}, if the method makes one that predicts. */
+  default Optional<FittedModel> model(S state, List<String> sites) {
+    return Optional.empty();
+  }
 }

@@ -41,6 +41,20 @@ public record Moments(double mean, double deviation) {
     sums.exact(sum.add(new BigDecimal(rest)).multiply(exactCentre).add(new BigDecimal(squares)));
   }
 
+  /** The same more slowly, with totals whose bits do not depend on which site has which value. */
+  public static void writeExactly(double[] values, SumWriter sums) {
+    int places = SumWriter.REAL_PLACES / 2; // so that no square is rounded
+    BigDecimal sum = BigDecimal.ZERO;
+    BigDecimal squares = BigDecimal.ZERO;
+    for (double value : values) {
+      BigDecimal exact = new BigDecimal(Math.scalb(Math.rint(Math.scalb(value, places)), -places));
+      sum = sum.add(exact);
+      squares = squares.add(exact.multiply(exact));
+    }
+    sums.exact(sum);
+    sums.exact(squares);
+  }
+
   /** Reads the sums of so many values. */
   public static Moments read(long count, SumReader sums) {
     BigDecimal sum = sums.exact();

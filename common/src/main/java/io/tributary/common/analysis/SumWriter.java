@@ -12,8 +12,10 @@ public final class SumWriter {
   /** Words of a real number: from the square of 1e-15, with all its digits, up to 1e42. */
   public static final int REAL_WORDS = 6;
 
-  /** A real number has 170 binary places. */
-  static final BigDecimal ONE = new BigDecimal(BigInteger.ONE.shiftLeft(170));
+  /** Binary places of a real number. */
+  static final int REAL_PLACES = 170;
+
+  static final BigDecimal ONE = new BigDecimal(BigInteger.ONE.shiftLeft(REAL_PLACES));
 
   private final long[] words;
   private int at;

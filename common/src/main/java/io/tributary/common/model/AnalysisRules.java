@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /**
  * The {@code analysis} block of a job: docs/reference/analyses.md. What is not stated stays null.
  *
- * @param outcome of a linear, logistic or Poisson regression
+ * @param outcome of a linear, logistic or Poisson regression, or of trees
  * @param time of follow-up
  * @param event whether follow-up ended with the event
  * @param exposure whose logarithm is the offset
@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  * @param leastCell fewest rows in a count that is not 0
  * @param cells whose counts that bound is for; default: each site's
  * @param sites the only ones that take part; default: all
+ * @param trees how boosted trees grow; never null for that method
  */
 public record AnalysisRules(
     Method method,
@@ -45,7 +46,8 @@ public record AnalysisRules(
     Double confidence,
     Integer leastCell,
     Cells cells,
-    List<String> sites) {
+    List<String> sites,
+    TreeRules trees) {
 
   private static final int MAX_COLUMNS = 200;
   private static final int USUAL_LEAST_CELL = 10;
@@ -57,7 +59,8 @@ public record AnalysisRules(
     POISSON("outcome covariates", "exposure offset site-effects confidence"),
     COX("time event covariates", "ties confidence"),
     KAPLAN_MEIER("time event grid", "group confidence"),
-    TABLE_ONE("columns", "by-site");
+    TABLE_ONE("columns", "by-site"),
+    TREES("outcome covariates", "trees");
 
     private final String needed;
     private final String optional;
@@ -199,14 +202,17 @@ public record AnalysisRules(
     method.check("columns", columns);
     method.check("by-site", bySite);
     method.check("confidence", confidence);
+    method.check("trees", trees);
+    trees = trees == null && method == Method.TREES ? TreeRules.DEFAULT : trees;
 
-    covariates = listed("covariates", covariates, method == Method.COX ? 1 : 0);
+    covariates =
+        listed("covariates", covariates, method == Method.COX || method == Method.TREES ? 1 : 0);
     columns = listed("columns", columns, 1);
     event = event == null ? null : event.binary("event");
     if (method == Method.LOGISTIC) {
       outcome = outcome.binary("outcome");
     } else if (method == Method.LINEAR || method == Method.POISSON) {
-      Checks.absent("analysis.outcome.values", outcome.values(), "the method logistic");
+      Checks.absent("analysis.outcome.values", outcome.values(), "the method logistic or trees");
     }
     if (exposure != null) {
       Checks.absent("analysis.offset", offset, "jobs without analysis.exposure");
@@ -240,6 +246,10 @@ public record AnalysisRules(
     return Stream.of(
             Stream.of(covariates, columns).filter(Objects::nonNull).flatMap(List::stream),
             Stream.of(time, exposure, offset).filter(Objects::nonNull).map(Variable::named),
+            Stream.ofNullable(trees)
+                .map(TreeRules::validationColumn)
+                .filter(Objects::nonNull)
+                .map(name -> Variable.named(name).binary("trees.validation-column")),
             Stream.of(group, event, outcome).filter(Objects::nonNull))
         .flatMap(part -> part)
         .toList();

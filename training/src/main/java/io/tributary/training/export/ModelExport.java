@@ -1,5 +1,6 @@
 package io.tributary.training.export;
 
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelConfig;
@@ -36,7 +37,9 @@ public final class ModelExport {
     /** A model of tables or pictures. */
     ONNX,
     /** A LoRA adapter for PEFT, of a model that has a base. */
-    PEFT
+    PEFT,
+    /** Boosted trees in XGBoost's JSON. */
+    XGBOOST
   }
 
   private final ModelConfig config;
@@ -68,6 +71,10 @@ public final class ModelExport {
       Path tokenizer,
       List<String> classes,
       boolean trained) {
+    if (AnalysisState.isOne(config) && format != Format.XGBOOST) {
+      throw UserErrorException.usage(
+          "this is the result of an analysis: boosted trees are exported by --format xgboost, and `tributary model show --report` writes any result as CSV");
+    }
     if (config.base() != null && format != Format.GGUF) {
       return tuned((TransformerConfig) config, classes, format, type);
     }
@@ -79,6 +86,7 @@ public final class ModelExport {
           case PEFT ->
               throw UserErrorException.usage(
                   "a PEFT adapter names its base model, which only a job with model.from has: export this one as safetensors");
+          case XGBOOST -> new XgboostFile(plain, type);
           case ONNX -> new OnnxModel(plain, type);
           case DL4J -> Dl4jArchive.plan(plain, type);
         };

@@ -5,6 +5,7 @@ import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.regression.RegressionAnalysis;
 import io.tributary.common.analysis.summary.TableOneAnalysis;
 import io.tributary.common.analysis.survival.KaplanMeier;
+import io.tributary.common.analysis.trees.Boosting;
 
 /** Finds the analysis of a job. */
 public final class Analyses {
@@ -16,6 +17,7 @@ public final class Analyses {
       case LINEAR, LOGISTIC, POISSON, COX -> new RegressionAnalysis(plan);
       case KAPLAN_MEIER -> new KaplanMeier(plan);
       case TABLE_ONE -> new TableOneAnalysis(plan);
+      case TREES -> new Boosting(plan);
     };
   }
 }

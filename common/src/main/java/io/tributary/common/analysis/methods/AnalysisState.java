@@ -2,6 +2,7 @@ package io.tributary.common.analysis.methods;
 
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.SumReader;
 import io.tributary.common.analysis.result.AnalysisResult;
 import io.tributary.common.analysis.result.Findings;
@@ -183,7 +184,7 @@ public final class AnalysisState {
   /** The result; empty unless the analysis is done. */
   public Optional<AnalysisResult> result() {
     AnalysisPlan plan = header.plan();
-    return !header.ended() || header.failure() != null
+    return !isDone()
         ? Optional.empty()
         : Optional.of(
             new AnalysisResult(
@@ -195,9 +196,26 @@ public final class AnalysisState {
                 findings(Analyses.of(plan))));
   }
 
+  /** What predicts for new rows; empty unless the analysis is done, and makes a model. */
+  public Optional<FittedModel> model() {
+    return isDone() ? modelOf(Analyses.of(header.plan())) : Optional.empty();
+  }
+
+  private boolean isDone() {
+    return header.ended() && header.failure() == null;
+  }
+
+  private <S> Optional<FittedModel> modelOf(Analysis<S> analysis) {
+    return analysis.model(last(analysis), header.sites());
+  }
+
   private <S> Findings findings(Analysis<S> analysis) {
+    return analysis.findings(last(analysis), header.sites());
+  }
+
+  private <S> S last(Analysis<S> analysis) {
     try {
-      return analysis.findings(own(analysis), header.sites());
+      return own(analysis);
     } catch (IOException e) {
       throw UserErrorException.failed(
           "the result of the analysis is not readable: " + OneLine.of(e), e);

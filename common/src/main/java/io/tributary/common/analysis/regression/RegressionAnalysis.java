@@ -3,6 +3,7 @@ package io.tributary.common.analysis.regression;
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.Cholesky;
+import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.StateCodec;
 import io.tributary.common.analysis.SumReader;
@@ -168,5 +169,14 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
   @Override
   public Findings findings(RegressionState state, List<String> sites) {
     return new Estimates(plan, state, sites).regression();
+  }
+
+  /** A Cox regression has none: its baseline hazards stay at the sites. */
+  @Override
+  public Optional<FittedModel> model(RegressionState state, List<String> sites) {
+    return plan.rules().method() == AnalysisRules.Method.COX
+        ? Optional.empty()
+        : Optional.of(
+            new FittedGlm(plan.rules(), new Estimates(plan, state, sites).regression(), sites));
   }
 }

@@ -2,6 +2,7 @@ package io.tributary.common.analysis.report;
 
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.AnalysisResult;
+import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.analysis.result.Findings;
 import io.tributary.common.analysis.result.Regression;
 import io.tributary.common.analysis.result.RowCounts;
@@ -38,6 +39,9 @@ public final class AnalysisReport {
     }
     if (findings instanceof SurvivalCurves curves) {
       return new SurvivalView(rules, curves);
+    }
+    if (findings instanceof BoostedTrees trees) {
+      return new TreesView(rules, trees);
     }
     return new TableOneView((TableOne) findings);
   }
@@ -121,7 +125,10 @@ public final class AnalysisReport {
                     ? ""
                     : ", after excluding "
                         + rows.dropped()
-                        + " with missing values (complete-case analysis)",
+                        + " with missing values"
+                        + (result.findings() instanceof BoostedTrees
+                            ? ""
+                            : " (complete-case analysis)"),
                 view.methods(),
                 counted(result.rounds(), "round"),
                 result.masked() ? ", combined by secure aggregation" : "",

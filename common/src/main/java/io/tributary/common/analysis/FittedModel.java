@@ -1,0 +1,33 @@
+package io.tributary.common.analysis;
+
+import io.tributary.common.model.AnalysisRules;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The result of an analysis that can predict for new rows. A row has a value for each input, as in
+ * {@link SiteRows}.
+ */
+public interface FittedModel {
+  /** The columns that it reads. */
+  List<AnalysisRules.Variable> inputs();
+
+  /** The outcome's levels; none for a number. */
+  List<String> classes();
+
+  /** The probability of each class, or the one number; NaN if the row has no answer. */
+  double[] predict(double[] row);
+
+  /** What the reader of a prediction should know of its row. */
+  default List<String> notes(double[] row) {
+    return IntStream.range(0, row.length)
+        .filter(c -> Double.isNaN(row[c]))
+        .mapToObj(c -> inputs().get(c).name() + " is missing")
+        .toList();
+  }
+
+  /** The probabilities of two classes, from the log-odds of the second. */
+  static double[] ofLogOdds(double logOdds) {
+    return new double[] {1 / (1 + StrictMath.exp(logOdds)), 1 / (1 + StrictMath.exp(-logOdds))};
+  }
+}

@@ -1,0 +1,54 @@
+package io.tributary.common.analysis.trees;
+
+import io.tributary.common.analysis.FittedModel;
+import io.tributary.common.model.AnalysisRules.Variable;
+import java.util.List;
+
+/** Boosted trees that predict. */
+public final class Ensemble implements FittedModel {
+  private final TreePlan plan;
+  private final TreeState state;
+
+  Ensemble(TreePlan plan, TreeState state) {
+    this.plan = plan;
+    this.state = state;
+  }
+
+  /** The margins before any tree: one, or of more than two classes one for each. */
+  public List<Double> base() {
+    return state.totals().base();
+  }
+
+  /** They add to the margins in turn. */
+  public List<TreeNode> trees() {
+    return state.trees();
+  }
+
+  @Override
+  public List<Variable> inputs() {
+    return plan.rules.covariates();
+  }
+
+  @Override
+  public List<String> classes() {
+    return plan.classes;
+  }
+
+  @Override
+  public double[] predict(double[] row) {
+    float[] values = new float[row.length];
+    for (int c = 0; c < row.length; c++) {
+      values[c] = (float) row[c];
+    }
+    double[] margins = state.totals().margins();
+    add(trees(), values, margins);
+    return plan.loss.prediction(margins);
+  }
+
+  /** Adds the trees of whole iterations. */
+  static void add(List<TreeNode> trees, float[] row, double[] margins) {
+    for (int t = 0; t < trees.size(); t++) {
+      margins[t % margins.length] += trees.get(t).predict(row);
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.tributary.common.analysis.trees;
+
+import io.tributary.common.analysis.result.BoostedTrees;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/** What grown trees say of their covariates, and what to beware of. */
+record TreeFindings(TreePlan plan, TreeState state) {
+  /** A loss that is so many times another is worth a warning. */
+  private static final double NOTABLE = 1.02;
+
+  /**
+   * A validation set that misses its size by so many standard deviations is no sample of single
+   * rows.
+   */
+  private static final double SURPRISING = 4;
+
+  BoostedTrees all() {
+    TreeTotals totals = state.totals();
+    List<BoostedTrees.Importance> importance = importance();
+    List<String> warnings = new ArrayList<>();
+    if (totals.rows().dropped() > 0) {
+      warnings.add(
+          "%s rows are left out for a missing value in %s%s"
+              .formatted(
+                  totals.rows().dropped(),
+                  plan.rules.outcome().name(),
+                  plan.trees.validationColumn() == null
+                      ? ""
+                      : " or " + plan.trees.validationColumn()));
+    }
+    if (totals.zeroOrOne()) {
+      warnings.add(
+          "the outcome is only 0 or 1, but was fitted as a number: for probabilities and an AUC, state its values: [0, 1]");
+    }
+    if (importance.stream().allMatch(each -> each.splits() == 0)) {
+      warnings.add(
+          "no tree has a split, so all rows get the same prediction: see analysis.least-cell, and min-child-weight and gamma under analysis.trees");
+    }
+    if (holdsOutGroups()) {
+      warnings.add(
+          "many rows have equal covariates, and these are held out together, which distorts trees and scores: choose the rows by analysis.trees.validation-column");
+    }
+    if (state.validation() == null) {
+      warnings.add(
+          "fewer rows than the least cell were held out, so there are no scores: the training loss flatters the model");
+    }
+    convergence().ifPresent(warnings::add);
+    return new BoostedTrees(
+        totals.rows(),
+        totals.validation(),
+        plan.classes.isEmpty() ? "RMSE" : "log loss",
+        state.losses(),
+        state.validation(),
+        importance,
+        warnings);
+  }
+
+  private List<BoostedTrees.Importance> importance() {
+    long[] splits = new long[plan.columns];
+    double[] gains = new double[plan.columns];
+    for (TreeNode tree : state.trees()) {
+      for (TreeNode node : tree.nodes()) {
+        TreeNode.Split split = node.split();
+        if (split != null) {
+          splits[split.column()]++;
+          gains[split.column()] += split.gain();
+        }
+      }
+    }
+    double all = Math.max(Double.MIN_NORMAL, Arrays.stream(gains).sum());
+    return IntStream.range(0, plan.columns)
+        .mapToObj(
+            c ->
+                new BoostedTrees.Importance(
+                    plan.rules.covariates().get(c).name(), splits[c], gains[c] / all))
+        .sorted(Comparator.comparingDouble(BoostedTrees.Importance::gainShare).reversed())
+        .toList();
+  }
+
+  private boolean holdsOutGroups() {
+    double share = Objects.requireNonNullElse(plan.trees.validation(), 0.0);
+    double rows = (double) state.totals().rows().used();
+    double quantiles =
+        Math.min(plan.trees.maxBins(), (double) state.totals().training() / plan.rules.cellBound());
+    double patterns = 1;
+    for (int c = 0; c < plan.columns; c++) {
+      int bins = state.cuts().get(c).size() + 1;
+      patterns *=
+          plan.isCategory(c)
+              ? plan.missingBin(c) - plan.firstBin(c)
+              : 2 * bins > quantiles ? rows : bins;
+    }
+    return share > 0
+        && (2 * patterns < rows
+            || Math.abs(state.totals().validation() - share * rows)
+                > SURPRISING * Math.sqrt(rows * share * (1 - share)));
+  }
+
+  private Optional<String> convergence() {
+    List<Double> losses =
+        state.losses().stream()
+            .map(loss -> Objects.requireNonNullElse(loss.validation(), loss.training()))
+            .toList();
+    String name = state.validation() == null ? "training loss" : "validation loss";
+    int count = losses.size() - 1;
+    double least = Collections.min(losses);
+    if (losses.get(count) > NOTABLE * least) {
+      return Optional.of(
+          "the trees overfit: the %s was lowest after %s of %s iterations. Lower analysis.trees.count or max-depth"
+              .formatted(name, losses.indexOf(least), count));
+    }
+    return losses.get(count * 4 / 5) > NOTABLE * losses.get(count)
+        ? Optional.of(
+            "training has not converged: the "
+                + name
+                + " is still falling. Raise analysis.trees.count or learning-rate")
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,98 @@
+package io.tributary.common.analysis.trees;
+
+import io.tributary.common.analysis.SiteRows;
+import io.tributary.common.model.AnalysisRules.Variable;
+import io.tributary.common.random.CounterRandom;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/** A site's training set or its validation set. Rows without an outcome are in neither. */
+final class TreeRows {
+  final float[][] values;
+  final double[] labels;
+  private final TreePlan plan;
+  private final double[][] margins;
+  private List<Double> base = List.of();
+  private List<TreeNode> added = List.of();
+
+  TreeRows(TreePlan plan, SiteRows all, IntPredicate chosen) {
+    this.plan = plan;
+    double[] outcome = all.column(plan.rules.outcome().name());
+    int[] rows =
+        IntStream.range(0, all.count())
+            .filter(chosen.and(row -> !Double.isNaN(outcome[row])))
+            .toArray();
+    labels = IntStream.of(rows).mapToDouble(row -> outcome[row]).toArray();
+    values = new float[rows.length][plan.columns];
+    for (int c = 0; c < plan.columns; c++) {
+      double[] column = all.column(plan.rules.covariates().get(c).name());
+      for (int i = 0; i < rows.length; i++) {
+        values[i][c] = single(column[rows[i]]);
+      }
+    }
+    margins = new double[rows.length][];
+  }
+
+  /** Adding zero turns −0 into 0. */
+  private static float single(double value) {
+    return (float) value + 0f;
+  }
+
+  /**
+   * For each row 1 if it is held out, 0 if not, NaN if the job's column does not say. Neither its
+   * site nor its place has a part in that.
+   */
+  static double[] heldOut(TreePlan plan, SiteRows all) {
+    if (plan.trees.validationColumn() != null) {
+      return all.column(plan.trees.validationColumn());
+    }
+    long[] hashes = new long[all.count()];
+    for (String name : plan.rules.covariates().stream().map(Variable::name).sorted().toList()) {
+      double[] column = all.column(name);
+      Arrays.setAll(
+          hashes,
+          row -> CounterRandom.deriveSeed(hashes[row], Float.floatToIntBits(single(column[row]))));
+    }
+    return LongStream.of(hashes)
+        .mapToDouble(
+            hash ->
+                new CounterRandom(plan.seed, hash).nextDouble() < plan.trees.validation() ? 1 : 0)
+        .toArray();
+  }
+
+  int count() {
+    return labels.length;
+  }
+
+  /** Predicts for all rows. Trees that the last call had are not walked again. */
+  double[][] predictions(TreeTotals totals, List<TreeNode> trees) {
+    if (!base.equals(totals.base())
+        || trees.size() < added.size()
+        || !trees.subList(0, added.size()).equals(added)) {
+      base = totals.base();
+      added = List.of();
+      Arrays.setAll(margins, row -> totals.margins());
+    }
+    List<TreeNode> fresh = trees.subList(added.size(), trees.size());
+    added = trees;
+    double[][] predictions = new double[count()][];
+    for (int row = 0; row < predictions.length; row++) {
+      Ensemble.add(fresh, values[row], margins[row]);
+      predictions[row] = plan.loss.prediction(margins[row]);
+    }
+    return predictions;
+  }
+
+  /** The sum of the losses, in fixed point. */
+  long loss(double[][] predictions, double scale) {
+    double sum = 0; // exact for every sum that may be sent, and it cannot wrap around
+    for (int row = 0; row < predictions.length; row++) {
+      sum +=
+          (double) GradientSum.fixed(plan.loss.of(predictions[row], labels[row]) / (scale * scale));
+    }
+    return (long) sum;
+  }
+}

@@ -1,0 +1,86 @@
+package io.tributary.common.analysis.trees;
+
+import io.tributary.common.analysis.Moments;
+import io.tributary.common.analysis.SumReader;
+import io.tributary.common.analysis.SumWriter;
+import io.tributary.common.analysis.result.BoostedTrees;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.scores.Calibration;
+import io.tributary.common.scores.ClassScores;
+import io.tributary.common.scores.DenseCounts;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** The sums of the last round, which score the trees on the validation set. */
+final class ValidationSums {
+  private ValidationSums() {}
+
+  static int words(TreePlan plan) {
+    return plan.classes.isEmpty() ? 2 * Moments.WORDS : DenseCounts.length(plan.classes.size());
+  }
+
+  static void write(TreePlan plan, double[] labels, double[][] predictions, SumWriter sums) {
+    if (plan.classes.isEmpty()) {
+      Moments.writeExactly(labels, sums);
+      Moments.writeExactly(
+          IntStream.range(0, labels.length)
+              .mapToDouble(row -> predictions[row][0] - labels[row])
+              .toArray(),
+          sums);
+      return;
+    }
+    long[] words = new long[words(plan)];
+    for (int row = 0; row < labels.length; row++) {
+      DenseCounts.add(words, (int) labels[row], predictions[row]);
+    }
+    sums.wholes(words);
+  }
+
+  static BoostedTrees.Validation read(TreePlan plan, long rows, SumReader sums) {
+    if (plan.classes.isEmpty()) {
+      double variance = variance(Moments.read(rows, sums), rows);
+      Moments errors = Moments.read(rows, sums);
+      double squared = variance(errors, rows) + errors.mean() * errors.mean();
+      return new BoostedTrees.Validation(
+          null,
+          new BoostedTrees.Errors(
+              Math.sqrt(squared),
+              Math.sqrt(variance),
+              variance > 0 ? 1 - squared / variance : null));
+    }
+    ClassScores scores =
+        DenseCounts.sparse(sums.wholes(words(plan)), plan.classes.size())
+            .scores(plan.classes, rows);
+    Calibration calibration = scores.calibration();
+    return new BoostedTrees.Validation(
+        calibration == null
+            ? scores
+            : Kinds.with(scores, "calibration", merged(calibration, plan.rules.cellBound())),
+        null);
+  }
+
+  private static double variance(Moments of, long rows) {
+    return of.deviation() * of.deviation() * (rows - 1) / rows;
+  }
+
+  /** Joins each small group with its neighbour. */
+  private static Calibration merged(Calibration calibration, int least) {
+    List<Calibration.Group> groups = new ArrayList<>();
+    for (Calibration.Group next : calibration.groups()) {
+      if (groups.isEmpty()
+          || Math.min(next.count(), groups.get(groups.size() - 1).count()) >= least) {
+        groups.add(next);
+      } else {
+        Calibration.Group last = groups.remove(groups.size() - 1);
+        long count = last.count() + next.count();
+        groups.add(
+            new Calibration.Group(
+                count,
+                (last.predicted() * last.count() + next.predicted() * next.count()) / count,
+                (last.observed() * last.count() + next.observed() * next.count()) / count));
+      }
+    }
+    return new Calibration(calibration.of(), groups);
+  }
+}

@@ -1,0 +1,2 @@
+/** Gradient-boosted trees on summed histograms. */
+package io.tributary.common.analysis.trees;

@@ -1,0 +1,219 @@
+package io.tributary.common.analysis.trees;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.FittedModel;
+import io.tributary.common.analysis.SiteRows;
+import io.tributary.common.analysis.SumWriter;
+import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.analysis.result.BoostedTrees;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SummedValues;
+import io.tributary.common.random.CounterRandom;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.function.IntToDoubleFunction;
+import java.util.stream.IntStream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Boosting with a coordinator that only adds. */
+class BoostingTest {
+  private static final String COLUMNS = "covariates: [x, {name: c, values: [p, q, r]}], ";
+  private static final List<String> OUTCOMES =
+      List.of("y", "{name: y, values: [a, b]}", "{name: y, values: [a, b, c]}");
+
+  private static AnalysisPlan plan(String keys) {
+    return SummedValues.plan(
+        JobSpec.fromJson(
+            JobSpec.fromYaml(
+                    "{name: j, round: {cohort: 1}, analysis: {method: trees, " + keys + "}}")
+                .toJson()));
+  }
+
+  private static double[] column(int rows, IntToDoubleFunction value) {
+    return IntStream.range(0, rows).mapToDouble(value).toArray();
+  }
+
+  /** The first site lives on, and the others begin anew in each round, as after a kill. */
+  private static AnalysisState run(AnalysisPlan plan, List<SiteRows> sites) throws IOException {
+    Boosting boosting = new Boosting(plan);
+    Analysis.Site<TreeState> first = boosting.at(sites.get(0));
+    AnalysisState state = AnalysisState.first(plan, List.of("all"));
+    for (int round = 1; !state.header().ended(); round++) {
+      long[] sums = new long[boosting.words(round)];
+      for (int s = 0; s < sites.size(); s++) {
+        SumWriter answer = new SumWriter(sums.length);
+        (s == 0 ? first : boosting.at(sites.get(s))).answer(state.own(boosting), round, s, answer);
+        Arrays.setAll(sums, i -> sums[i] + answer.words()[i]);
+      }
+      state = state.after(sums);
+    }
+    return state;
+  }
+
+  private static AnalysisState run(String keys, double[]... columns) throws IOException {
+    AnalysisPlan plan = plan(keys);
+    return run(plan, List.of(new SiteRows(plan.rules(), List.of(columns))));
+  }
+
+  private static BoostedTrees findings(AnalysisState state) {
+    return (BoostedTrees) state.result().orElseThrow().findings();
+  }
+
+  @Property(tries = 18, seed = "1")
+  void noBitDependsOnHowRowsAreSplitAmongSites(@ForAll long seed) throws IOException {
+    Random random = new Random(seed);
+    int kind = random.nextInt(3);
+    int count = 200;
+    AnalysisPlan plan =
+        plan(COLUMNS + "trees: {count: 3, max-bins: 8}, outcome: " + OUTCOMES.get(kind));
+    SiteRows all =
+        new SiteRows(
+            plan.rules(),
+            List.of(
+                column(count, i -> i % 9 == 0 ? Double.NaN : random.nextGaussian()),
+                column(count, i -> i % 7 == 0 ? Double.NaN : random.nextInt(3)),
+                column(
+                    count,
+                    i ->
+                        i % 31 == 0
+                            ? Double.NaN
+                            : kind == 0 ? 1e8 + random.nextGaussian() : random.nextInt(kind + 1))));
+    int[] order = CounterRandom.permutation(random, count);
+    int[] ends = {0, random.nextInt(100), 100, 100, 101, count};
+    AnalysisState split =
+        run(
+            plan,
+            IntStream.range(1, ends.length)
+                .mapToObj(s -> all.select(Arrays.copyOfRange(order, ends[s - 1], ends[s])))
+                .toList());
+    assertThat(split.weights()).isEqualTo(run(plan, List.of(all)).weights());
+    assertThat(findings(split).validation()).isNotNull();
+    assertThat(findings(split).importance().get(0).splits()).isPositive();
+  }
+
+  @Property(tries = 20, seed = "2")
+  void cutPointsAreTheQuantilesOfTheSortedValues(@ForAll long seed) throws IOException {
+    Random random = new Random(seed);
+    double[] x = column(80, i -> Math.scalb(random.nextGaussian(), random.nextInt(80) - 40));
+    AnalysisState state =
+        run(
+            "outcome: y, covariates: [x], trees: {count: 1, max-bins: 4, validation: 0}",
+            x,
+            column(80, i -> i));
+    Arrays.sort(x);
+    assertThat(state.own(new Boosting(state.header().plan())).cuts().get(0))
+        .map(CutSearch::value)
+        .containsExactly((float) x[20], (float) x[40], (float) x[60]);
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {-1, 1, Double.NaN})
+  void aStumpGivesARareValueItsMean(double rare) throws IOException {
+    FittedModel stump =
+        run(
+                "outcome: y, covariates: [x], trees: {count: 1, max-depth: 1, lambda: 0, learning-rate: 1, validation: 0}",
+                column(2000, i -> i < 10 ? rare : i % 2 == 0 ? 0.0 : -0.0),
+                column(2000, i -> i < 10 ? 7 : 2))
+            .model()
+            .orElseThrow();
+    assertThat(stump.predict(new double[] {rare})[0]).isCloseTo(7, within(1e-5));
+    assertThat(stump.predict(new double[] {0})[0]).isCloseTo(2, within(1e-5));
+  }
+
+  @Test
+  void noLeafIsSmallerThanTheLeastCell() throws IOException {
+    Ensemble model =
+        (Ensemble)
+            run(
+                    COLUMNS + "outcome: y, least-cell: 15, trees: {count: 2, max-depth: 5}",
+                    column(200, i -> i),
+                    column(200, i -> i < 3 ? 1 : 0),
+                    column(200, i -> i < 3 ? 900 : i))
+                .model()
+                .orElseThrow();
+    assertThat(model.trees())
+        .flatMap(TreeNode::nodes)
+        .hasSizeGreaterThan(6)
+        .allMatch(node -> node.cover() >= 15);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "15, 5, needs 20 training rows",
+    "99, 0, same in all training rows",
+    "99, 5, y=b has fewer than 10"
+  })
+  void tooFewRowsFailTheJob(int rows, int events, String why) throws IOException {
+    assertThat(
+            run(
+                    "covariates: [x], outcome: " + OUTCOMES.get(1),
+                    column(rows, i -> i),
+                    column(rows, i -> i < events ? 1 : 0))
+                .header()
+                .failure())
+        .contains(why);
+  }
+
+  @Test
+  void doubtfulFitsAreNamed() throws IOException {
+    assertThat(
+            findings(
+                    run(
+                        "outcome: y, covariates: [x], trees: {count: 2}",
+                        column(900, i -> i % 12),
+                        column(900, i -> i % 12 < 6 ? 0 : 1)))
+                .warnings()
+                .toString())
+        .contains("only 0 or 1", "held out together", "not converged");
+    Random noise = new Random(1);
+    assertThat(
+            findings(
+                    run(
+                        "outcome: y, covariates: [x], least-cell: 1, trees: {count: 20, learning-rate: 1}",
+                        column(200, i -> i),
+                        column(200, i -> noise.nextGaussian())))
+                .warnings())
+        .singleElement()
+        .asString()
+        .contains("overfit");
+  }
+
+  @Test
+  void aTruncatedStateOrOneOfAnotherJobIsNotRead() throws IOException {
+    String keys = "outcome: y, covariates: [x], trees: {count: 1, max-depth: 2}";
+    Boosting boosting = new Boosting(plan(keys));
+    byte[] bytes =
+        boosting.codec().encode(run(keys, column(99, i -> i), column(99, i -> i)).own(boosting));
+    for (int length = 0; length < bytes.length; length++) {
+      byte[] part = Arrays.copyOf(bytes, length);
+      assertThatThrownBy(() -> boosting.codec().decode(part)).isInstanceOf(IOException.class);
+    }
+    assertThatThrownBy(() -> new Boosting(plan(keys.replace('2', '1'))).codec().decode(bytes))
+        .isInstanceOf(IOException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "count: 0",
+        "max-depth: 11",
+        "learning-rate: 2",
+        "validation: 0.1, validation-column: v"
+      })
+  void aWrongKeyIsNamed(String key) {
+    assertThatThrownBy(() -> plan(COLUMNS + "outcome: y, trees: {" + key + "}"))
+        .hasMessageContaining("trees." + key.substring(0, key.indexOf(':')));
+  }
+}
