@@ -195,12 +195,14 @@ class TextTasksTest extends ExampleFederation {
         "a.conll | data: {entities: [PER], pairs: true} | data.pairs",
         "a.conll | objective: ner | token-classification",
         "a.csv | data: {entities: [PER]} | neither tags nor spans",
-        "a.jsonl | objective: multi-label, data: {classes: [a, b, c]} | a list of 0 and 1", "a.csv | objective: regression | They have 1,234",
+        "a.jsonl | objective: multi-label, data: {classes: [a, b, c]} | a list of 0 and 1",
+        "a.csv | objective: regression | They have 1,234",
         "a.csv | objective: regression, data: {pairs: true} | are no pairs",
         "a.csv | objective: regression, data: {label: {mean: 1}} | deviation"
       })
   void dataAndJobThatDoNotFitAreToldWhy(String file, String keys, String why) throws IOException {
-    here.write("a.conll", "Ann B-PER\nis O\n\n".repeat(9)); here.write("a.jsonl", "{\"text\": \"a\", \"labels\": [0, 1, 0]}");
+    here.write("a.conll", "Ann B-PER\nis O\n\n".repeat(9));
+    here.write("a.jsonl", "{\"text\": \"a\", \"labels\": [0, 1, 0]}");
     rows("a.csv", "text,label\n", "a #,1", "b #,\"1,234\"");
     job(keys);
     assertThat(run(2, "simulate --job ~job.yaml --sites 2 --out ~run --data ~" + file))

@@ -100,7 +100,7 @@ public final class TargetReader {
   }
 
   private Target classes(List<String> labels) {
-    if ( Set.copyOf(labels).size() < labels.size()
+    if (Set.copyOf(labels).size() < labels.size()
         && labels.stream().map(Words::key).allMatch(Set.of("0", "1")::contains)) {
       return unfit(
           "have a list of 0 and 1 where their labels must stand: list the names of the classes that apply");

@@ -46,7 +46,7 @@ public record CheckpointImport(Path from, String name, String revision) {
           && revision == null
           && Files.exists(from.resolve(SourceFiles.TOKENIZER))) {
         return false; // jobs of both releases name this import's digest; keepIn saves a trained
-                      // head
+        // head
       } else if (head == null || head == HeadRules.Kind.CLASSIFICATION) {
         return options.classes() == null
             && options.pooling() == null
