@@ -9,7 +9,6 @@ import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.SumReader;
 import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.analysis.result.Findings;
-import io.tributary.simulation.experiment.Progress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
