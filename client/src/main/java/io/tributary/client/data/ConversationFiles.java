@@ -81,16 +81,15 @@ final class ConversationFiles {
 
   /** By its ending; a stated format holds for other endings. */
   private static DataFormat format(Path file, DataSource source) {
-    DataFormat found =
-        DataFormat.ending(file).equals("json") ? DataFormat.JSON_LINES : source.formatOf(file);
+    DataFormat found = DataFormat.isJson(file) ? DataFormat.JSON_LINES : source.formatOf(file);
     return found == DataFormat.TEXT && source.format() != null ? source.format() : found;
   }
 
   private static boolean holdsSome(Path file, DataSource stated) {
     try {
       String head = head(file);
-      if (JSON_ARRAY.matcher(head).lookingAt()) {
-        return CHAT_KEY.matcher(head).find();
+      if (JSON_ARRAY.matcher(head).lookingAt() && CHAT_KEY.matcher(head).find()) {
+        return true;
       }
       // Opening a table as rows takes a pass over all of it.
       if (!BinaryTables.endings().contains(DataFormat.ending(file))
@@ -174,9 +173,9 @@ final class ConversationFiles {
       throws IOException {
     String head = head(file);
     if (format(file, source) == DataFormat.JSON_LINES && !head.isBlank()) {
-      if (DataFormat.ending(file).startsWith("json") && JSON_ARRAY.matcher(head).lookingAt()) {
+      if (DataFormat.ending(file).equals("jsonl") && JSON_ARRAY.matcher(head).lookingAt()) {
         throw new BadTextException(
-            "is one JSON list, but conversations are read as JSON Lines: convert it, as by jq -c '.[]'");
+            "begins with a list, but JSON Lines has an object on each line: if it is one list, rename it to .json");
       }
       if (!head.contains("{")) {
         throw new BadTextException("is no JSON Lines, but lies among conversations: move it away");

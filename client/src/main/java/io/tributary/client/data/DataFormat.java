@@ -59,6 +59,11 @@ public enum DataFormat {
     }
   }
 
+  /** Whether a file is named as JSON, which may be JSON Lines or one list. */
+  static boolean isJson(Path file) {
+    return file.toString().matches("(?is).*\\.json(\\.gz)?");
+  }
+
   /** The format that a file's ending stands for, pictures aside. */
   static DataFormat ofFile(Path file) {
     String ending = ending(Path.of(file.toString().replaceFirst("(?i)\\.gz$", "")));

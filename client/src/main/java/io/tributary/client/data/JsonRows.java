@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
+import java.io.FilterReader;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** Parses JSON Lines. A bad line is reported, and the next one is read. */
+/** Parses JSON Lines, and lists of objects. A bad row is reported, and the next one is read. */
 final class JsonRows {
   private static final int MAX_NESTING = 32;
   private static final int MAX_NUMBER_CHARS = 64;
@@ -77,12 +78,11 @@ final class JsonRows {
           try (JsonParser parser = json.createParser(line)) {
             sink.row(file, number, values(parser));
           } catch (JsonProcessingException e) {
-            String why = String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse("");
+
             bad.row(
                 file,
                 number,
-                "the line is no valid JSON (%s): mend or remove it"
-                    .formatted(OneLine.of(why, MAX_MESSAGE_CHARS)));
+                "the line is no valid JSON (%s): mend or remove it".formatted(reason(e)));
           } catch (BadTextException e) {
             bad.row(file, number, e.getMessage());
           }
@@ -91,11 +91,83 @@ final class JsonRows {
     }
   }
 
+  /** Reads a file that begins with a list, one item at a time. Invalid JSON ends the reading. */
+  void readList(Path file, Reader in, Rows.Sink<Map<String, Value>> sink) throws IOException {
+    try (ItemReader bounded = new ItemReader(in);
+        JsonParser parser = json.createParser(bounded)) {
+      try {
+        parser.nextToken();
+        for (long item = 1; parser.nextToken() != JsonToken.END_ARRAY; item++) {
+          bounded.start = parser.currentTokenLocation().getCharOffset();
+          long line = parser.currentTokenLocation().getLineNr();
+          if (!parser.isExpectedStartObjectToken()) {
+            bad.row(
+                file, line, "item " + item + " of the list is no JSON object: mend or remove it");
+            parser.skipChildren();
+            continue;
+          }
+          Map<String, Value> row = members(parser);
+          try {
+            sink.row(file, line, row);
+          } catch (BadTextException e) {
+            bad.row(file, line, "item " + item + ": " + e.getMessage());
+          }
+        }
+        if (parser.nextToken() != null) {
+          bad.row(
+              file,
+              parser.currentTokenLocation().getLineNr(),
+              "the file goes on after its list: put all items into one list");
+        }
+      } catch (JsonProcessingException e) {
+        bad.row(
+            file,
+            parser.currentLocation().getLineNr(),
+            "the list is no valid JSON (%s): mend it".formatted(reason(e)));
+      }
+    }
+  }
+
+  /** Bounds an item of a list as a line is bounded, before a tree is made of it. */
+  private final class ItemReader extends FilterReader {
+    private long start;
+    private long position;
+
+    ItemReader(Reader in) {
+      super(in);
+    }
+
+    @Override
+    public int read(char[] into, int offset, int length) throws IOException {
+      long left = start + limits.maxRowChars() - position;
+      if (left <= 0) {
+        throw new BadTextException(
+            "has an item that is longer than " + limits.maxRowChars() + " characters: shorten it");
+      }
+      int count = in.read(into, offset, (int) Math.min(length, left));
+      position += Math.max(count, 0);
+      return count;
+    }
+  }
+
+  private static String reason(JsonProcessingException e) {
+    return OneLine.of(
+        String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse(""), MAX_MESSAGE_CHARS);
+  }
+
   private static Map<String, Value> values(JsonParser parser) throws IOException {
     if (parser.nextToken() != JsonToken.START_OBJECT) {
       throw new BadTextException(
           "the line is no JSON object: JSON Lines has one object, in braces, on each line");
     }
+    Map<String, Value> values = members(parser);
+    if (parser.nextToken() != null) {
+      throw new BadTextException("the line goes on after its object: put each on its own line");
+    }
+    return values;
+  }
+
+  private static Map<String, Value> members(JsonParser parser) throws IOException {
     Map<String, Value> values = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       String name = parser.currentName();
@@ -106,9 +178,7 @@ final class JsonRows {
               ? new Value(kind, parser.getText(), null)
               : new Value(kind, null, TREES.readTree(parser)));
     }
-    if (parser.nextToken() != null) {
-      throw new BadTextException("the line goes on after its object: put each on its own line");
-    }
+
     return values;
   }
 }

@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import io.tributary.common.config.OneLine;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Path;
@@ -68,9 +69,27 @@ final class RowReader {
     return open(file, encoding);
   }
 
-  /** Reads one JSON object a line. A sink refuses a row by {@link BadTextException}. */
+  /**
+   * Reads JSON Lines, or the list in a .json file. A sink refuses a row by {@link
+   * BadTextException}.
+   */
   void objects(Path file, Rows.Sink<Map<String, JsonRows.Value>> sink) throws IOException {
-    new JsonRows(limits, bad).read(file, text(file, "JSON Lines"), sink);
+    JsonRows rows = new JsonRows(limits, bad);
+    if (DataFormat.isJson(file) && beginsList(file)) {
+      rows.readList(file, text(file, "JSON list"), sink);
+    } else {
+      rows.read(file, text(file, "JSON Lines"), sink);
+    }
+  }
+
+  private boolean beginsList(Path file) throws IOException {
+    try (Reader in = new BufferedReader(text(file, "JSON"))) {
+      int first = in.read();
+      while (Character.isWhitespace(first)) {
+        first = in.read();
+      }
+      return first == '[';
+    }
   }
 
   /** Reads the sentences of a CoNLL file. */

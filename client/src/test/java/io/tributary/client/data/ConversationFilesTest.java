@@ -8,6 +8,7 @@ import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +48,8 @@ a.jsonl | {'instruction': 'Add', 'input': '1 2', 'output': 3, 'text': 'x y'} | U
 a.jsonl | {'instruction': 'Q', 'input': NaN, 'output': 'A'} | User: Q~~Assistant:[[ A<end>]]
 a.jsonl | {'prompt': [{'role': 'user', 'content': 'Q'}], 'completion': [{'role': 'assistant', 'content': 'A'}]} | User: Q~~Assistant:[[ A<end>]]
 a.jsonl | {'id': 1, 'source': 'x', 'prompt': 'Is it so?', 'completion': 'yes'} | User: Is it so?~~Assistant:[[ yes<end>]]
+a.json | ~[~ {~  'instruction': 'Add',~  'input': '1 2',~  'output': '3'~ }~]~ | User: Add~~1 2~~Assistant:[[ 3<end>]]
+a.json | \uFEFF[{'question': 'Why so?', 'answer': 'A'}] | User: Why so?~~Assistant:[[ A<end>]]
 a.csv | Prompt;Completion;System~'Q~R';None;S~ | S~~User: Q~R~~Assistant:[[ None<end>]]
 a.csv | id,question,answer~1,Why so?,A~ | User: Why so?~~Assistant:[[ A<end>]]
 """)
@@ -111,8 +114,40 @@ a.csv | id,question,answer~1,Why so?,A~ | User: Why so?~~Assistant:[[ A<end>]]
 
   @Test
   void aJsonListIsNotTakenForPlainText() {
-    assertThatThrownBy(() -> shown(file("a.json", "[~" + GOOD + "]")))
-        .hasMessageContaining("jq -c");
+    assertThatThrownBy(() -> shown(file("a.jsonl", "[~" + GOOD + "]")))
+        .hasMessageContaining("rename it to .json");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        ", [7]] | item 2 of the list is no JSON object",
+        ", {'prompt': 'x'}] | item 2: ",
+        ", {'prompt': | no valid JSON",
+        "`` | no valid JSON",
+        "] [] | goes on after its list"
+      })
+  void aFaultInAListIsNamedByItsLine(String rest, String problem) throws IOException {
+    assertThat(
+            DataReader.read(file("a.json", "[" + GOOD + "~" + rest), DataLimits.standard())
+                .problems())
+        .singleElement()
+        .matches(found -> found.line() == 2)
+        .asString()
+        .contains(problem);
+  }
+
+  @Test
+  void theBoundOfARowHoldsForEachItemAndNotForTheList() throws IOException {
+    String third = "'" + "x".repeat(DataLimits.standard().maxRowChars() / 3) + "'";
+    String item = "{'instruction': 'a', 'output': 'b', 'notes': [%s]}";
+    DataSource many = file("a.json", Collections.nCopies(4, item.replace("%s", third)).toString());
+    assertThat(DataReader.read(many, DataLimits.standard()).sound().textCount()).isEqualTo(4);
+    DataSource one =
+        file("b.json", "[" + item.replace("%s", Collections.nCopies(4, third).toString()) + "]");
+    assertThatThrownBy(() -> shown(one)).hasMessageContaining("an item that is longer than");
   }
 
   @Test
