@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.JobSummary;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,6 +68,21 @@ class PyTorchFineTuningTest extends ExampleFederation {
     job("a", "mistral", "seed: 1");
     assertThat(run(1, "simulate --job ~job.yaml --data ~talks.jsonl --sites 2"))
         .contains("pip install torch transformers peft", "TRIBUTARY_PYTHON");
+  }
+
+  @Test
+  void withoutPythonAVariantIsRefusedByItsKeyAndAnUnknownKeyNeverGoesToPyTorch()
+      throws IOException {
+    System.setProperty("tributary.python", directory.resolve("no-python").toString());
+    Files.writeString(directory.resolve("talks.jsonl"), TinyAssistant.conversations(20));
+    job("a", "llama", "seed: 1");
+    String simulate = "simulate --job ~job.yaml --data ~talks.jsonl --sites 2";
+    File config = directory.resolve("llama/config.json").toFile();
+    ObjectNode keys = (ObjectNode) Json.MAPPER.readTree(config);
+    Json.MAPPER.writeValue(config, keys.deepCopy().put("attention_bias", true));
+    assertThat(run(1, simulate)).contains("attention_bias is true", "pip install");
+    Json.MAPPER.writeValue(config, keys.put("embedding_multiplier", 2));
+    assertThat(run(1, simulate)).contains("embedding_multiplier is 2").doesNotContain("PyTorch");
   }
 
   @Test

@@ -66,7 +66,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   static void requireEngine(EngineRules rules, ModelConfig model) {
     if (rules.kind() == EngineRules.Kind.DL4J && Architecture.of(model).isPresent()) {
       throw new TaskRefusedException(
-          "model_type %s needs the PyTorch engine: this site must run `%s` and state engine: {kind: pytorch, python: PATH} in its file"
+          "this model of model_type %s needs the PyTorch engine: this site must run `%s` and state engine: {kind: pytorch, python: PATH} in its file"
               .formatted(model.base().architecture().type(), TorchRuntime.INSTALL));
     }
   }

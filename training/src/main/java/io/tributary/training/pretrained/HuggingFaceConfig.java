@@ -10,7 +10,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Map;
@@ -53,6 +55,11 @@ final class HuggingFaceConfig {
    *     object
    */
   static HuggingFaceConfig read(Path path) {
+    if (!Files.exists(path) && Files.isDirectory(path.resolveSibling("snapshots"))) {
+      throw Malformed.unsupported(
+          path,
+          "is missing, because this is a folder of the hub's cache: name the model as OWNER/MODEL, or a directory in its snapshots/");
+    }
     try {
       return of(path, BoundedFile.read(path, MAX_BYTES));
     } catch (IOException e) {
@@ -199,13 +206,15 @@ final class HuggingFaceConfig {
   }
 
   private RuntimeException refused(String key, JsonNode value, String why) {
-    return Malformed.unsupported(
-        path,
-        Malformed.shown(key)
+    return UserErrorException.failed(
+        path
+            + ": "
+            + Malformed.shown(key)
             + (value.isMissingNode() || value.isNull()
                 ? " is missing"
                 : " is " + Malformed.shown(value.isValueNode() ? value.asText() : value.toString()))
             + ": "
-            + why);
+            + why,
+        new RefusedKey(Malformed.shown(key)));
   }
 }

@@ -13,16 +13,18 @@ import io.tributary.common.model.TuningRules;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.RefusedKey;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a base model of a Hugging Face directory: as {@link BaseImport} does for the native
- * families, and for all others by asking transformers what they consist of.
+ * families, and for other families and variants by asking transformers what they consist of.
  */
 public final class TorchImport {
   /** A sweep resolves one model many times. */
@@ -47,10 +49,34 @@ public final class TorchImport {
    * for it.
    */
   public static void requireSupported(Path directory) {
-    if (Checkpoint.isNative(directory)) {
-      BaseImport.requireSupported(directory);
-    } else {
-      ask(directory.toString(), "check", Map.of("config", BaseSource.config(directory)));
+    Object unusedChecked =
+        byEither(
+            directory,
+            () -> {
+              BaseImport.requireSupported(directory);
+              return directory;
+            },
+            () ->
+                ask(directory.toString(), "check", Map.of("config", BaseSource.config(directory))));
+  }
+
+  /** A variant that neither engine takes is refused by its key, and with the reason of PyTorch. */
+  private static <T> T byEither(Path directory, Supplier<T> natively, Supplier<T> byTransformers) {
+    if (!Checkpoint.isNative(directory)) {
+      return byTransformers.get();
+    }
+    try {
+      return natively.get();
+    } catch (UserErrorException refusal) {
+      if (!RefusedKey.needsTransformers(refusal)) {
+        throw refusal;
+      }
+      try {
+        return byTransformers.get();
+      } catch (UserErrorException e) {
+        throw new UserErrorException(
+            refusal.kind(), refusal.getMessage() + " in DL4J; " + e.getMessage(), e);
+      }
     }
   }
 
@@ -66,9 +92,18 @@ public final class TorchImport {
       @Nullable String revision,
       @Nullable List<String> wanted,
       HeadRules.@Nullable Kind kind) {
-    if (Checkpoint.isNative(directory)) {
-      return BaseImport.of(directory, name, revision, wanted, kind);
-    }
+    return byEither(
+        directory,
+        () -> BaseImport.of(directory, name, revision, wanted, kind),
+        () -> byTransformers(directory, name, revision, wanted, kind));
+  }
+
+  private static BaseImport byTransformers(
+      Path directory,
+      String name,
+      @Nullable String revision,
+      @Nullable List<String> wanted,
+      HeadRules.@Nullable Kind kind) {
     try {
       BaseSource files = BaseSource.in(directory);
       BaseSource.Head head = files.head(kind, wanted);

@@ -290,6 +290,20 @@ class TorchEngineTest {
     return copy;
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'rope_parameters': {'rope_type': 'yarn', 'factor': 4.0, 'rope_theta': 10000.0, 'original_max_position_embeddings': 16}}",
+        "{'use_sliding_window': true, 'sliding_window': 4, 'max_window_layers': 0, 'layer_types': null}",
+        "{'hidden_act': 'relu'}"
+      })
+  void aVariantThatDl4jLacksIsComputedAsByTransformers(
+      String keys, @TempDir Path copy, @TempDir Path out) throws IOException {
+    TorchImport.requireSupported(withKeys("qwen2", keys, copy));
+    anotherArchitectureIsExportedWithTheLossAndGradientThatItHasHere(
+        copy.toString(), "kind: lora", "text", out);
+  }
+
   @Test
   void keysThatNameCodeAreNeitherFollowedNorExported(@TempDir Path copy) throws IOException {
     withKeys(
