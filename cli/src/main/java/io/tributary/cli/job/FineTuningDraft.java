@@ -129,7 +129,7 @@ public final class FineTuningDraft {
       return new DataRules(null, null, classes).classes();
     } catch (IllegalArgumentException e) {
       throw usage(
-          "a label of %s cannot be a class (%s): rename it, or map it by data.labels in the file of --config"
+          "a label of %s cannot be a class (%s): rename it, or map it by data.labels in the file of --config. For several labels in a cell, add --objective multi-label"
               .formatted(from, OneLine.of(e.getMessage())),
           e);
     }

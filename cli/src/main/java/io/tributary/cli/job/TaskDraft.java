@@ -73,10 +73,20 @@ final class TaskDraft {
     if (possible.size() == 1) {
       return possible.get(0);
     }
-    if (labels().anyMatch(label -> label.matches("(?s)\\[.*]|.*[;|].*"))) {
+    if (labels().anyMatch(label -> label.matches("(?s)\\[.*]|.*[;|].*"))
+        || commasSeparateLabels()) {
       return Objective.MULTI_LABEL;
     }
     return areQuantities() ? Objective.REGRESSION : Objective.CLASSIFICATION;
+  }
+
+  /** A comma may also be part of a number or a name, so one of the parts must occur alone. */
+  private boolean commasSeparateLabels() {
+    Set<String> cells = labels().map(String::strip).collect(Collectors.toSet());
+    return cells.stream()
+        .filter(cell -> cell.contains(",") && !Numeral.of(cell).isNumber())
+        .flatMap(cell -> TargetReader.labelsIn(cell).stream())
+        .anyMatch(cells::contains);
   }
 
   private boolean areQuantities() {
