@@ -72,6 +72,22 @@ class GenerateCommandTest {
   }
 
   @Test
+  void anEncoderDecodersAnswerIsNotGluedToItsPrompt() throws IOException {
+    publish(TransformerConfig.preset("t5-tiny"));
+    Ran ran = run("--prompt", "Good day", "--max-bytes", "5");
+    assertThat(ran.exitCode()).as(ran.err()).isZero();
+    assertThat(ran.out()).doesNotContain("Good day");
+  }
+
+  @Test
+  void anEncoderDecoderAnswersASinglePromptAsItDoesWithoutTheCache() throws IOException {
+    publish(TransformerConfig.preset("t5-tiny"));
+    assertThat(texts("--max-tokens", "8"))
+        .hasSize(1)
+        .isEqualTo(texts("--max-tokens", "8", "--no-cache"));
+  }
+
+  @Test
   void everyOptionReachesTheDecoder() throws IOException {
     JsonNode drawn = texts("--temperature", "2", "--max-tokens", "30");
     assertThat(drawn.get(0).path("prompt").asText()).isEqualTo("To be");

@@ -8,6 +8,7 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
@@ -170,7 +171,8 @@ final class GenerateCommand extends Verb {
             ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()));
       }
       if (!chat.on) {
-        print(new TextGenerator(config, weights, text, engine), texts, settings);
+        boolean continues = Objective.of(config) != Objective.INFILLING;
+        print(new TextGenerator(config, weights, text, engine), texts, settings, continues);
         return 0;
       }
       try (ChatEncoder encoder = ChatEncoder.toTalk(config, tokenizerFile())) {
@@ -199,19 +201,20 @@ final class GenerateCommand extends Verb {
           talk,
           message -> {
             fit.accept(message);
-            return print(generator, List.of(message), settings);
+            return print(generator, List.of(message), settings, false);
           });
     } else {
       texts.forEach(fit);
-      print(generator, texts, settings);
+      print(generator, texts, settings, false);
     }
   }
 
   /** Generates and prints; returns the first text. */
-  private String print(TextGenerator generator, List<String> texts, GenerationSettings settings)
+  private String print(
+      TextGenerator generator, List<String> texts, GenerationSettings settings, boolean withPrompt)
       throws IOException {
     GenerationDisplay display =
-        new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, !chat.on);
+        new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, withPrompt);
     TextGenerator.Generation generation =
         Usage.checked(() -> generator.generate(texts, settings, display.listener()));
     LiveLine.finish();

@@ -147,7 +147,9 @@ public final class NextSteps {
           + (config instanceof TableConfig table && table.image() != null ? "IMAGES" : "new.csv")
           + " --out answers.csv";
     }
-    if (config.base() != null && config.base().chatFormat() != null) {
+    if (config instanceof TextModelConfig text
+        && text.base() != null
+        && (text.base().chatFormat() != null || Objective.of(text) == Objective.INFILLING)) {
       return "generate" + model + " --chat";
     }
     return speaks(config, models)

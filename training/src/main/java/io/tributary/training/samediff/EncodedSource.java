@@ -46,7 +46,8 @@ final class EncodedSource implements AutoCloseable {
       SDVariable x = blocks.input();
       for (int layer = 0; layer < config.layers(); layer++) {
         BlockTensors names = ModelTensors.encoderLayer(layer);
-        x = blocks.fed(blocks.attended(x, names, rows -> rows), names);
+        // A copy: with one sequence, ND4J gives an empty array for a slice of this slice.
+        x = blocks.fed(blocks.attended(x, names, rows -> rows.mul(1.0)), names);
       }
       if (config.norm().before()) {
         x = blocks.norm(x, ModelTensors.ENCODER_FINAL_NORM);

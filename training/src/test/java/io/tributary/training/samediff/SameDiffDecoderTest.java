@@ -17,6 +17,7 @@ import io.tributary.training.engine.DecodingEngine;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -62,6 +63,16 @@ class SameDiffDecoderTest {
   @Tag("slow")
   void cachedLogitsAndGreedyTokensAreTheUncachedOnes(String name, TransformerConfig config) {
     agree(config, 3, 20);
+  }
+
+  @Test
+  void anEncoderDecoderTakesOneSourceAsWellAsSeveral() {
+    for (AttentionRules attention : List.of(AttentionRules.MULTI_HEAD, AttentionRules.grouped(2))) {
+      TransformerConfig config =
+          Variants.BASE.edit().stack(Stack.ENCODER_DECODER).attention(attention).build();
+      agree(config, 1, 3);
+      agree(config, 3, 3);
+    }
   }
 
   @Test
