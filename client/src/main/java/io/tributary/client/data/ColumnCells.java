@@ -8,7 +8,6 @@ import io.tributary.client.data.cells.Words;
 import io.tributary.common.model.Feature;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,9 +28,7 @@ final class ColumnCells {
   private final NumberStyle stated; // null unless the site states one
   private final DateOrder dates; // likewise
   private final List<Spelling> spellings = new ArrayList<>();
-  // Sparse, since most cells of a numeric column are not in it, and an empty bucket says so
-  // fastest.
-  private final Map<String, Spelling> byText = new HashMap<>(16, 0.25f);
+  private final TextMap<Spelling> byText = new TextMap<>();
   private final DoubleSummaryStatistics numbers = new DoubleSummaryStatistics();
   private NumberStyle style;
   private NumberSurvey survey;
