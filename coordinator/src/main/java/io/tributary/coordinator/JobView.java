@@ -17,6 +17,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  *     there is none
  * @param modelDirectory where it is; absent if there is none
  * @param submittedAt in ISO 8601, by the coordinator's clock
+ * @param roundsAtMost true if {@code rounds} is only an upper bound, as of an analysis; else absent
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobView(
@@ -28,4 +29,25 @@ public record JobView(
     int rounds,
     String modelDigest,
     String modelDirectory,
-    String submittedAt) {}
+    String submittedAt,
+    Boolean roundsAtMost) {
+
+  /** Of a job whose number of rounds is known. */
+  public JobView(
+      String job,
+      String runId,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      String modelDigest,
+      String modelDirectory,
+      String submittedAt) {
+    this(job, runId, state, reason, round, rounds, modelDigest, modelDirectory, submittedAt, null);
+  }
+
+  /** The committed rounds in words, and of how many if that is known. */
+  public String progress() {
+    return round + (roundsAtMost == null ? " of " + rounds : "");
+  }
+}

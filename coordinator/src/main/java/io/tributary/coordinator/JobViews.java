@@ -96,7 +96,8 @@ final class JobViews {
         row.spec().rounds(),
         keptDigest(row, head),
         head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
-        row.submittedAt().truncatedTo(ChronoUnit.SECONDS).toString());
+        row.submittedAt().truncatedTo(ChronoUnit.SECONDS).toString(),
+        row.spec().analysis() == null ? null : true);
   }
 
   /** Of the model that the job's directory describes; null if there is none. */
@@ -151,7 +152,8 @@ final class JobViews {
         last.bytesUp(),
         last.bytesDown(),
         last.seconds(),
-        last.peakResidentBytes());
+        last.peakResidentBytes(),
+        last.roundsAtMost());
   }
 
   /** A job that is not worked on, as the ledger has it. */
@@ -173,7 +175,8 @@ final class JobViews {
         records.stream().mapToLong(RoundRecord::bytesUp).sum(),
         records.stream().mapToLong(RoundRecord::bytesDown).sum(),
         records.stream().mapToDouble(RoundRecord::seconds).sum(),
-        null);
+        null,
+        row.spec().analysis() == null ? null : true);
   }
 
   /** Who took part in the last round, and who is there now. */

@@ -104,7 +104,9 @@ final class LiveTables {
               Cell.of(
                   each.state().equals("queued") ? "queued, place " + ++place : each.state(),
                   look(each.state())),
-              Cell.progress(each.round(), each.rounds()),
+              each.roundsAtMost() == null
+                  ? Cell.progress(each.round(), each.rounds())
+                  : each.progress(),
               each.submittedAt(),
               each.reason()));
     }

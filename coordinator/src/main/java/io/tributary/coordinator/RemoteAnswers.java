@@ -11,7 +11,7 @@ import java.util.Map;
 /**
  * Answers at the sites' port lack the keys of the release b11c14c. That release had no admin API
  * there, and the commands of b3dad301 on an operator's machine refuse keys that they do not know.
- * So those commands get no newer scores either.
+ * So those commands get no newer keys either.
  */
 final class RemoteAnswers {
   private static final Map<String, String> RENAMED =
@@ -45,6 +45,12 @@ final class RemoteAnswers {
     for (JsonNode scores : strictReader ? body.findValues("scores") : List.<JsonNode>of()) {
       if (scores instanceof ObjectNode record && record.has("accuracyInterval")) {
         record.remove(NEWER_SCORES);
+        changed = true;
+      }
+    }
+    for (JsonNode job : strictReader ? body.findParents("roundsAtMost") : List.<JsonNode>of()) {
+      if (job instanceof ObjectNode record && record.get("roundsAtMost").isBoolean()) {
+        record.remove("roundsAtMost");
         changed = true;
       }
     }

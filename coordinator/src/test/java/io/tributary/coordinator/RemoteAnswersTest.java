@@ -22,4 +22,16 @@ class RemoteAnswersTest {
         .isEqualToIgnoringWhitespace("[{\"scores\":{\"accuracy\":1}}]");
     assertThat(RemoteAnswers.fitted(false, answer)).isEqualTo(answer);
   }
+
+  @Test
+  void aStrictReaderIsNotToldThatRoundsAreABound() throws Exception {
+    Answer answer =
+        Answer.of(
+            200, List.of(new JobView("a", "a.0", "queued", null, 0, 40, null, null, "", true)));
+    assertThat(RemoteAnswers.fitted(true, answer).body())
+        .isEqualTo(
+            Answer.of(200, List.of(new JobView("a", "a.0", "queued", null, 0, 40, null, null, "")))
+                .body());
+    assertThat(RemoteAnswers.fitted(false, answer)).isEqualTo(answer);
+  }
 }

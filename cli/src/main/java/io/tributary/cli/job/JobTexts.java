@@ -24,12 +24,11 @@ final class JobTexts {
   static void line(PrintWriter out, JobView job) {
     out.printf(
         Locale.ROOT,
-        "job %s: %s%s, %d of %d rounds%n",
+        "job %s: %s%s, %s rounds%n",
         job.job(),
         job.state(),
         job.reason() == null ? "" : " (" + job.reason() + ")",
-        job.round(),
-        job.rounds());
+        job.progress());
   }
 
   /** All jobs, one a line. */
@@ -41,7 +40,7 @@ final class JobTexts {
           "%-24s %-10s %11s  %-24s %s%n",
           job.job(),
           job.state(),
-          job.round() + " of " + job.rounds(),
+          job.progress(),
           job.submittedAt(),
           job.reason() == null ? "" : job.reason());
     }

@@ -105,7 +105,11 @@ public final class JobLine {
 
   private String text(JobStatus status) {
     String where =
-        status.round() == 0 ? "first model" : "round " + status.round() + " of " + status.rounds();
+        status.roundsAtMost() != null
+            ? "round " + status.round() + " of at most " + status.rounds()
+            : status.round() == 0
+                ? "first model"
+                : "round " + status.round() + " of " + status.rounds();
     if (status.waiting() != null) {
       return where + " " + waits(status.waiting());
     }
@@ -146,7 +150,7 @@ public final class JobLine {
       }
     }
     String left = "";
-    if (status.round() > 0) {
+    if (status.round() > 0 && status.roundsAtMost() == null) {
       long part = judging ? ROUND : total == 0 ? 0 : ROUND * done / total;
       left = timeLeft.after("", (status.round() - 1) * ROUND + part, status.rounds() * ROUND);
     }

@@ -162,4 +162,32 @@ class LiveLineTest {
     }
     assertThat(taken()).isEmpty();
   }
+
+  @Test
+  void anUpperBoundOfRoundsGivesNoTimeLeft() {
+    JobLine job = new JobLine(1, () -> nanos);
+    for (int round = 1; round < 6; round++) {
+      nanos += 60_000_000_000L;
+      JobStatus status =
+          new JobStatus(
+              "job",
+              "training",
+              null,
+              round,
+              40,
+              1,
+              "collecting",
+              null,
+              null,
+              List.of(site("north", "training", 4L)),
+              List.of(),
+              0,
+              0,
+              0,
+              null,
+              true);
+      assertThat(line(job, status))
+          .isEqualTo("round " + round + " of at most 40: step 4 of 8 at north");
+    }
+  }
 }

@@ -976,7 +976,8 @@ public final class JobRunner {
         context.gateway().bytesUp(),
         context.gateway().bytesDown(),
         seconds(),
-        recentPeakBytes());
+        recentPeakBytes(),
+        context.spec().analysis() == null ? null : true);
   }
 
   /** A live page asks every second, and to read it is nearly half the cost of a status. */

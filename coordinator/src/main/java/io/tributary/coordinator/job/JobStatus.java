@@ -29,6 +29,7 @@ import java.util.Optional;
  * @param seconds since this process took the job up, likewise
  * @param peakResidentBytes of the process, some seconds old at most; absent where the system does
  *     not tell
+ * @param roundsAtMost true if {@code rounds} is only an upper bound, as of an analysis; else absent
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobStatus(
@@ -46,7 +47,9 @@ public record JobStatus(
     long bytesUp,
     long bytesDown,
     double seconds,
-    Long peakResidentBytes) {
+    Long peakResidentBytes,
+    Boolean roundsAtMost) {
+
   /** Most records kept in memory; {@code rounds.jsonl} has all. */
   public static final int MAX_HISTORY = 256;
 
@@ -98,6 +101,42 @@ public record JobStatus(
               .orElse(null),
           task.map(SiteTask::rejoins).orElse(0));
     }
+  }
+
+  /** Of a job whose number of rounds is known. */
+  public JobStatus(
+      String job,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      Integer attempt,
+      String phase,
+      Waiting waiting,
+      String modelDigest,
+      List<Site> sites,
+      List<RoundRecord> history,
+      long bytesUp,
+      long bytesDown,
+      double seconds,
+      Long peakResidentBytes) {
+    this(
+        job,
+        state,
+        reason,
+        round,
+        rounds,
+        attempt,
+        phase,
+        waiting,
+        modelDigest,
+        sites,
+        history,
+        bytesUp,
+        bytesDown,
+        seconds,
+        peakResidentBytes,
+        null);
   }
 
   /** Of a job that does not wait for sites. */
