@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.job.JobSpec;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -136,6 +138,47 @@ class AnalysisResultsTest extends ExampleFederation {
     assertThat(run(exitCode, "job new --from ~t.csv " + options)).contains(said);
   }
 
+  @Test
+  void aMedianInAMergedIntervalIsNotToBeReported() throws IOException {
+    String simulation = simulation("kaplan-meier --label status --group =smoker");
+    assertThat(run(0, simulation)).contains("do not report the median of <b>yes");
+    change("j.yaml", "  grid:", "  least-cell: 1\n  grid:");
+    assertThat(run(0, simulation + "2")).doesNotContain("do not report");
+  }
+
+  @Test
+  void secureAggregationAtTwoSitesIsRefusedInTheJobsOwnKeys() throws IOException {
+    String simulation = simulation("logistic --label status");
+    change("j.yaml", "round:", "privacy: {masked: true}\nround:");
+    assertThat(run(2, simulation))
+        .contains("round.cohort is 2", "needs 3 sites")
+        .doesNotContain("quorum");
+  }
+
+  @Test
+  void filesAreSitesAndTheReportHasShortQuartilesAndAJobWithoutTraining() throws IOException {
+    Path sites = Files.createDirectory(directory.resolve("sites"));
+    for (String file : List.of("east.csv", "west.csv")) {
+      Files.writeString(
+          sites.resolve(file),
+          IntStream.rangeClosed(0, 40)
+              .mapToObj(i -> (50 + i / 7.0) + ",x\n")
+              .collect(Collectors.joining("", "age,note\n", "")));
+    }
+    Path job =
+        Files.writeString(
+            directory.resolve("j.yaml"),
+            "{name: one, analysis: {method: table-one, columns: [age]}, round: {cohort: 2}}");
+    assertThat(run(0, "simulate --job ~j.yaml --data ~sites --out ~run"))
+        .contains("east (41), west (41)", "52.86 [51.43, 54.29]");
+    String report = Files.readString(directory.resolve("run/report.md"));
+    assertThat(report).doesNotContain("adamw");
+    Path printed =
+        Files.writeString(
+            directory.resolve("printed.yaml"), report.substring(report.indexOf("## The job")));
+    assertThat(JobSpec.read(printed)).isEqualTo(JobSpec.read(job));
+  }
+
   private String remote() {
     return " --coordinator localhost:" + coordinator.port() + " --identity ~pki/people/lead";
   }
@@ -156,6 +199,9 @@ class AnalysisResultsTest extends ExampleFederation {
             .get("analysis");
     assertThat(directory.resolve("site-coefficients.csv")).isNotEmptyFile();
     assertThat(json("job show odds" + remote()).get("analysis")).isEqualTo(analysis);
+    assertThat(run(0, "job list" + remote()))
+        .containsPattern("completed +" + analysis.get("rounds") + "  ");
+    assertThat(json("job status" + remote()).path("roundsAtMost").asBoolean()).isTrue();
     assertThat(run(0, "job status" + remote()))
         .contains("Odds ratios")
         .doesNotContain("validation loss");

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The figures and sentences that a job's live page and its report share. */
@@ -49,6 +50,23 @@ final class JobFigures {
   }
 
   Section yaml() {
+    if (job.analysis() != null) { // its keys of training are placeholders
+      Map<String, Object> keys =
+          new TreeMap<>(
+              Map.of(
+                  "name",
+                  job.name(),
+                  "analysis",
+                  job.analysis(),
+                  "round",
+                  job.round(),
+                  "seed",
+                  job.seed()));
+      if (job.privacy() != null) {
+        keys.put("privacy", job.privacy());
+      }
+      return new Sheet.Text("The job", ConfigReader.toYaml(keys));
+    }
     return new Sheet.Text("The job, with all defaults", ConfigReader.toYaml(job));
   }
 

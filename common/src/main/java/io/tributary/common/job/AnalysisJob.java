@@ -41,6 +41,13 @@ final class AnalysisJob {
         privacy == null || privacy.protect() == PrivacyRules.Protect.NONE,
         "an analysis is exact and adds no noise: leave out privacy.protect");
     require(
+        !plan.masked() || round.cohort() >= PrivacyRules.FEWEST_MEMBERS,
+        "round.cohort is %s, but secure aggregation needs %s sites, or each could subtract its own sums from the total: add sites, or leave out privacy.masked%s"
+            .formatted(
+                round.cohort(),
+                PrivacyRules.FEWEST_MEMBERS,
+                rules.poolsCells() ? " and analysis.cells" : ""));
+    require(
         !rules.poolsCells() || plan.masked(),
         "analysis.cells is pooled, which needs privacy.masked: true");
     require(

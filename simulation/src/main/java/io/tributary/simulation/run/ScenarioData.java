@@ -46,7 +46,8 @@ final class ScenarioData {
   /** The number of sites, once the data is read. */
   int sites() {
     return Require.stated(
-        sites, "--sites is missing: say how many, or name a table's --site-column");
+        sites,
+        "--sites is missing: say how many, name a table's --site-column, or make a site of each file by --partition by-file");
   }
 
   Partition partition() {
@@ -100,7 +101,13 @@ final class ScenarioData {
     Require.that(
         scenario.text == null && scenario.label == null,
         "--text and --label are for texts, but the job reads a table: leave them out");
-    choosePartition("iid");
+    choosePartition(
+        sites == null
+                && scenario.data != null
+                && job.analysis() != null
+                && Files.isDirectory(scenario.data)
+            ? "by-file"
+            : "iid");
     if (scenario.trainer != null
         && scenario.data == null
         && scenario.siteColumn == null

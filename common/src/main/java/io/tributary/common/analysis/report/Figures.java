@@ -8,6 +8,7 @@ import io.tributary.common.page.Sheet.Figure;
 import io.tributary.common.page.Sheet.Section;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.math.RoundingMode;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,11 +29,19 @@ final class Figures {
 
   /** With as many digits as it takes to show two of a distance, such as an interval's width. */
   static Figure figure(double value, double distance) {
+    return new Figure(value, digits(value, needed(value, distance)));
+  }
+
+  private static int needed(double value, double distance) {
     double needed = Math.floor(Math.log10(Math.abs(value))) - Math.floor(Math.log10(distance)) + 2;
-    return new Figure(
-        value,
-        digits(
-            value, Double.isFinite(needed) ? (int) Math.max(4, Math.min(MOST_DIGITS, needed)) : 4));
+    return Double.isFinite(needed) ? (int) Math.max(4, Math.min(MOST_DIGITS, needed)) : 4;
+  }
+
+  /** A value of the data with no more decimals than such a figure has. */
+  static String brief(double value, double distance, RoundingMode rounding) {
+    BigDecimal all = new BigDecimal(exact(value).text());
+    int decimals = needed(value, distance) - all.precision() + all.scale();
+    return all.setScale(Math.max(0, decimals), rounding).stripTrailingZeros().toPlainString();
   }
 
   static Figure p(double p) {

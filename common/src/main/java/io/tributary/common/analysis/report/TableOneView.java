@@ -11,6 +11,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Figure;
 import io.tributary.common.page.Sheet.Section;
+import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -105,19 +106,25 @@ record TableOneView(TableOne found) implements FindingsView {
   }
 
   private static String median(Summary of) {
+    Quantile lower = of.lowerQuartile();
+    Quantile upper = of.upperQuartile();
+    double spread = lower == null || upper == null ? 0 : upper.most() - lower.least();
     return of.median() == null
         ? absent(of)
         : "%s [%s, %s]"
             .formatted(
-                quartile(of.median()), quartile(of.lowerQuartile()), quartile(of.upperQuartile()));
+                quartile(of.median(), spread), quartile(lower, spread), quartile(upper, spread));
   }
 
-  private static String quartile(@Nullable Quantile of) {
+  private static String quartile(@Nullable Quantile of, double spread) {
     if (of == null) {
       return WITHHELD;
     }
-    return Figures.exact(of.least())
-        + (of.least() < of.most() ? ".." + Figures.exact(of.most()) : "");
+    return of.least() < of.most()
+        ? Figures.brief(of.least(), spread, RoundingMode.FLOOR)
+            + ".."
+            + Figures.brief(of.most(), spread, RoundingMode.CEILING)
+        : Figures.brief(of.least(), spread, RoundingMode.HALF_UP);
   }
 
   private static String count(Summary of, int level) {

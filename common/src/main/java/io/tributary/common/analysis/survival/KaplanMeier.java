@@ -193,6 +193,7 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
                 logRank.excess(g)));
       }
     }
+    curves.forEach(curve -> vagueMedian(curve, state.cuts()).ifPresent(warnings::add));
     return new SurvivalCurves(
         "Surv(%s, %s) ~ %s"
             .formatted(
@@ -206,5 +207,27 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
         logRank.test("log-rank"),
         state.stratified(),
         warnings);
+  }
+
+  /**
+   * A median in a merged interval can be far too long, with a confidence interval that misses the
+   * true one.
+   */
+  private Optional<String> vagueMedian(SurvivalCurves.Curve curve, List<Integer> cuts) {
+    Double median = curve.median();
+    if (median == null) {
+      return Optional.empty();
+    }
+    int at = (int) cuts.stream().filter(cut -> points[cut - 1] < median).count();
+    int from = at == 0 ? 0 : cuts.get(at - 1);
+    int to = cuts.get(at);
+    return to - from == 1
+        ? Optional.empty()
+        : Optional.of(
+            "do not report the median of %s or its bounds: the curve reaches one half somewhere in the merged interval from %s to %s. Fewer groups or a smaller analysis.least-cell keep more intervals"
+                .formatted(
+                    curve.group(),
+                    from == 0 ? "0" : Word.of(points[from - 1]),
+                    Word.of(points[to - 1])));
   }
 }
