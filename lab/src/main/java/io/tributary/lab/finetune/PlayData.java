@@ -49,7 +49,10 @@ public final class PlayData {
     return Files.write(directory.resolve("chat.jsonl"), lines);
   }
 
-  /** Writes short speeches with their play as the label, dealt out to a file for each site. */
+  /**
+   * Writes short speeches, labelled by whether they ask something, dealt out to a file for each
+   * site.
+   */
   public static List<Path> texts(Path directory, int sites) throws IOException {
     List<Speech> all = speeches(15, 250);
     List<Path> files = new ArrayList<>();
@@ -58,7 +61,9 @@ public final class PlayData {
       for (int at = site; at < all.size(); at += sites) {
         csv.append(
             "\"%s\",%s\n"
-                .formatted(all.get(at).text().replace("\"", "\"\""), all.get(at).role().play()));
+                .formatted(
+                    all.get(at).text().replace("\"", "\"\""),
+                    all.get(at).text().contains("?") ? "asks" : "tells"));
       }
       files.add(Files.writeString(directory.resolve("texts-" + site + ".csv"), csv));
     }
