@@ -57,7 +57,7 @@ class StartupIT {
     assertThat(loaded(DISTRIBUTION, "job", "--help"))
         .anyMatch(line -> line.contains(" io.tributary.cli.job.JobCommand "))
         .noneMatch(line -> line.contains(" io.tributary.cli.model.ModelCommand "))
-        .filteredOn(line -> line.contains(" io.tributary.cli.Job"))
+        .filteredOn(line -> line.contains(" io.tributary.cli.job.Job"))
         .isNotEmpty()
         .allMatch(line -> line.endsWith(archived));
     Path moved = directory.resolve("moved");

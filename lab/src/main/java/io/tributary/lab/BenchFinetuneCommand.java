@@ -34,7 +34,6 @@ import picocli.CommandLine.Option;
       "  tributary bench finetune --python peers/bin/python --workloads texts --threads 2"
     })
 final class BenchFinetuneCommand extends Benchmark {
-  private static final String ROW = "%-9s %-7s %-9s %17s %5s %15s %15s %8s%n";
 
   @Option(
       names = "--python",
@@ -182,7 +181,7 @@ final class BenchFinetuneCommand extends Benchmark {
 
   private void row(Object... cells) {
     if (!json()) {
-      out().printf(Locale.ROOT, ROW, cells).flush();
+      out().printf(Locale.ROOT, "%-9s %-7s %-9s %17s %5s %15s %15s %8s%n", cells).flush();
     }
   }
 }

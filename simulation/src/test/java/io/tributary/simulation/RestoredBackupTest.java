@@ -55,6 +55,7 @@ class RestoredBackupTest {
             .toList());
   }
 
+  /** A step takes all records, so that its cost does not depend on the secret split. */
   private static JobSpec job(String name, String more) {
     return JobSpec.fromYaml(
         """
@@ -62,7 +63,7 @@ class RestoredBackupTest {
         rounds: 2
         model: {preset: logistic-regression}
         data: {features: [{name: x, range: [0, 300]}], label: {name: y, classes: [a, b]}}
-        local: {learning-rate: 0.05, batch-size: 16, steps: 2}
+        local: {learning-rate: 0.05, batch-size: 300, steps: 2}
         round: {cohort: 1, max-attempts: 1}
         %s
         """
@@ -94,7 +95,8 @@ class RestoredBackupTest {
   }
 
   private void complete(JobSpec job) throws IOException {
-    assertThat(play(job).kind()).isEqualTo(AgentEnding.Kind.COMPLETED);
+    AgentEnding ending = play(job);
+    assertThat(ending.kind()).as(ending.message()).isEqualTo(AgentEnding.Kind.COMPLETED);
   }
 
   private void copy(String from, String to) throws IOException {

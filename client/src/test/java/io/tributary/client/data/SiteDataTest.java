@@ -29,7 +29,9 @@ class SiteDataTest {
 
     @Override
     public int[] encode(String text) {
-      pieces.add(text.length());
+      if (!text.startsWith("<extra_id_")) { // the search for sentinels
+        pieces.add(text.length());
+      }
       return text.chars().map(letter -> letter - 'a').toArray();
     }
 
