@@ -55,6 +55,10 @@
       <artifactId>opencl</artifactId>
       <version>${opencl.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+    </dependency>
     <!-- The backend: found by ND4J on the class path, never named in code. -->
     <dependency>
       <groupId>org.nd4j</groupId>
