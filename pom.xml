@@ -100,8 +100,7 @@
     <!-- Tests and their processes live for seconds: the optimizing compiler costs more than it gains,
          but for the hottest loops. -->
     <tests.jit>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000</tests.jit>
-    <!-- XLM-R's weights alone exceed JavaCPP's default, which is the size of the heap. -->
-    <tests.jvm>-XX:+UseSerialGC -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit}</tests.jvm>
+    <tests.jvm>-XX:+UseSerialGC ${tests.jit}</tests.jvm>
     <tests.processes.jvm>-XX:TieredStopAtLevel=1</tests.processes.jvm>
     <!-- Test classes at a time. Each JVM compiles the same code again, so a module that is built
          beside another one has one. Tests of real processes often wait. -->

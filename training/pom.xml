@@ -16,8 +16,9 @@
     <opencl.version>3.0-1.5.7</opencl.version>
     <!-- Stated for each execution below: one of them must go without. -->
     <maven.compiler.release/>
-    <!-- As the launcher does, so that the tests run the kernels of the Vector API. -->
-    <tests.jvm>-XX:+UseSerialGC ${tests.jit} --add-exports=java.base/jdk.internal.module=ALL-UNNAMED</tests.jvm>
+    <!-- As the launcher does, so that the tests run the kernels of the Vector API.
+         XLM-R's weights alone exceed JavaCPP's default, which is the size of the heap. -->
+    <tests.jvm>-XX:+UseSerialGC -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit} --add-exports=java.base/jdk.internal.module=ALL-UNNAMED</tests.jvm>
   </properties>
 
   <dependencies>
