@@ -63,7 +63,7 @@ class Comparison:
             data["classes"] = self.task.classes
         job = {"name": "quality", "rounds": options.rounds, "model": {"from": options.model}, "data": data}
         if options.epsilon:
-            job["privacy"] = {"epsilon": options.epsilon, "delta": DELTA}
+            job["privacy"] = {"protect": "record", "epsilon": options.epsilon, "delta": DELTA}
         with tempfile.TemporaryDirectory() as name:
             work = Path(name)
             (work / "job.yaml").write_text(json.dumps(job | options.job))
