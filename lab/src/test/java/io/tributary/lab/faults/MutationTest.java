@@ -158,7 +158,7 @@ class MutationTest {
         Promise.NOTHING_PLAIN,
         scratch,
         "ClientTraining",
-        "masks == null && storage.isSimulated\\(\\)",
+        "masks == null && \\(storage.isSimulated\\(\\) \\|\\| !job.masksUpdates\\(\\)\\)",
         "true");
   }
 }
