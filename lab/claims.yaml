@@ -12,7 +12,7 @@ sections:
     runs:
       - name: finetune
         seconds: 240
-        command: ./tributary bench finetune --threads 2 --float32-only --turns <4|1> --output json
+        command: ./tributary bench finetune --threads 2 --float32-only --turns <3|1> --output json
         claims:
           - {claim: "LoRA on conversations, SmolLM2-135M-Instruct", value: chat.float32.2.timeRatio,
              ours: "{chat.float32.2.ours.tokensPerSecond} tokens/s", beside: "{chat.float32.2.peer.tokensPerSecond} ({chat.float32.2.peer.name})"}
@@ -158,7 +158,8 @@ sections:
              value: cachedRates / uncachedTokensPerSecond, unit: ×,
              beside: "without: {uncachedTokensPerSecond} tokens/s"}
     notes: |
-      These jobs have no `model.from`, and run on [another engine](design/engines.md). The peers are plain PyTorch loops on as many threads.
+      These jobs have no `model.from`, and run on [another engine](design/engines.md). The peers are plain PyTorch loops on as many threads. Mind their version: a newer PyTorch may be faster.
+      This table and the next are not measured anew for each version of Tributary.
 
   - title: Tables, coordinator and simulation
     runs:
