@@ -1,0 +1,1 @@
+../../examples/python/tributary.py
