@@ -158,8 +158,7 @@ sections:
              value: cachedRates / uncachedTokensPerSecond, unit: ×,
              beside: "without: {uncachedTokensPerSecond} tokens/s"}
     notes: |
-      These jobs have no `model.from`, and run on [another engine](design/engines.md). The peers are plain PyTorch loops on as many threads. Mind their version: a newer PyTorch may be faster.
-      This table and the next are not measured anew for each version of Tributary.
+      These jobs have no `model.from`, and run on [another engine](design/engines.md). The peers are plain PyTorch loops on as many threads.
 
   - title: Tables, coordinator and simulation
     runs:
