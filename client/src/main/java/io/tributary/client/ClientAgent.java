@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 
 import com.google.protobuf.ByteString;
 import io.netty.handler.ssl.SslContext;
+import io.tributary.certs.page.PageCertificate;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
@@ -180,13 +181,19 @@ public final class ClientAgent implements AutoCloseable {
     return site;
   }
 
-  /** Serves the site's page, metrics and health on loopback until it is closed. */
+  /** Serves the site's page, metrics and health until it is closed. */
   synchronized void servePage(SiteConfig config) {
     try {
       page =
           PageServer.start(
               home.home(),
               config.admin() == null ? 0 : config.admin().port(),
+              Optional.ofNullable(config.admin())
+                  .map(SiteConfig.Admin::https)
+                  .map(
+                      https ->
+                          PageCertificate.load(
+                              https, config.tls().requirePostQuantum(), options.clock())),
               new SitePage(config, core, site, certificate::end, audit));
     } catch (IOException e) {
       throw failed(

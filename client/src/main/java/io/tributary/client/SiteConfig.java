@@ -6,6 +6,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.HttpsConfig;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.CertificateFiles;
@@ -155,11 +156,29 @@ public record SiteConfig(
     }
   }
 
-  /** The port of the site's page, on loopback; 0 takes a free one. */
-  public record Admin(Integer port) {
+  /**
+   * The site's page.
+   *
+   * @param port on loopback; 0, the default, takes a free one
+   * @param https the page for other machines; or null
+   */
+  public record Admin(Integer port, HttpsConfig https) {
+    /** On loopback only. */
+    public Admin(Integer port) {
+      this(port, null);
+    }
+
+    Admin resolvedAgainst(Path directory) {
+      return https == null ? this : new Admin(port, https.resolvedAgainst(directory));
+    }
+
     /** Checks it. */
     public Admin {
-      required("admin.port", port);
+      port = port == null ? 0 : port;
+      if (https != null && https.certificate() == null) {
+        throw new IllegalArgumentException(
+            "admin.https.certificate is missing: a site's own certificate cannot serve a page. State one of your organisation, with admin.https.key");
+      }
       Checks.range("admin.port", port, 0, 65_535);
     }
   }
@@ -289,7 +308,7 @@ public record SiteConfig(
         tokenizer == null ? null : resolve(directory, tokenizer),
         trainers.stream().map(trainer -> trainer.resolvedAgainst(directory)).toList(),
         privacy,
-        admin,
+        admin == null ? null : admin.resolvedAgainst(directory),
         onEvent == null ? null : onEvent.resolvedAgainst(directory),
         syslog,
         engine.resolvedAgainst(directory));

@@ -1,10 +1,13 @@
 package io.tributary.coordinator;
 
+import io.tributary.certs.page.PageCertificate;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.HttpsConfig;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.page.Https;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.TlsMaterial;
@@ -154,6 +157,18 @@ public record CoordinatorConfig(
               clock);
     }
 
+    /** The page has the coordinator's certificate, unless it names another. */
+    Https forPage(HttpsConfig page, Clock clock) {
+      return PageCertificate.load(
+          page.certificate() != null
+              ? page
+              : page.withFiles(
+                  file(certificate, CertificateFiles.COORDINATOR),
+                  file(key, CertificateFiles.COORDINATOR_KEY)),
+          Boolean.TRUE.equals(requirePostQuantum),
+          clock);
+    }
+
     /** The receipt signer's certificate. */
     Path receiptsCertificateFile() {
       return file(receiptsCertificate, CertificateFiles.RECEIPTS);
@@ -189,8 +204,18 @@ public record CoordinatorConfig(
    * The admin API.
    *
    * @param port on loopback; default 7444; 0 takes a free one
+   * @param https the page for other machines; or null
    */
-  public record Admin(Integer port) {
+  public record Admin(Integer port, HttpsConfig https) {
+    /** On loopback only. */
+    public Admin(Integer port) {
+      this(port, null);
+    }
+
+    Admin resolvedAgainst(Path directory) {
+      return https == null ? this : new Admin(port, https.resolvedAgainst(directory));
+    }
+
     /** Fills the default and checks the port. */
     public Admin {
       port = port == null ? 7444 : port;
@@ -380,7 +405,7 @@ public record CoordinatorConfig(
         listen,
         resolve("home", folder, home),
         resolved,
-        admin,
+        admin.resolvedAgainst(folder),
         limits,
         new Spool(
             spool.keep(),

@@ -2,11 +2,13 @@ package io.tributary.coordinator;
 
 import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.HostNames;
+import io.tributary.common.access.CertifiedPeople;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteCertificates;
+import io.tributary.common.page.Https;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
@@ -101,6 +103,9 @@ public final class CoordinatorServer implements AutoCloseable {
       SslContext tls =
           TlsContexts.forCoordinator(
               own, TlsProvider.preferred(), config.tls().requirePostQuantum());
+      Optional<Https> https =
+          Optional.ofNullable(config.admin().https())
+              .map(page -> config.tls().forPage(page, clock));
       Ed25519ReceiptSigner signer = new Ed25519ReceiptSigner(receipts);
       Audit audit = part(config.audit(clock));
       CertificateDesk desk =
@@ -157,8 +162,12 @@ public final class CoordinatorServer implements AutoCloseable {
                   name -> new JobSheet(ledger, name, own.root()),
                   () -> serving && !core.failed().isDone(),
                   new AdminServer.Books(
-                      audit, ledger, home.path(), config.tls().authority(), desk::isRevoked)));
-      admin = part(PageServer.start(home.path(), config.admin().port(), api));
+                      audit,
+                      ledger,
+                      home.path(),
+                      config.tls().authority(),
+                      new CertifiedPeople(home.path(), own.root(), desk::isRevoked, clock))));
+      admin = part(PageServer.start(home.path(), config.admin().port(), https, api));
       wire =
           part(
               WireServer.start(

@@ -14,6 +14,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.tributary.common.config.UserErrorException;
+import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.function.Predicate;
@@ -121,6 +122,13 @@ public final class TlsContexts {
   /** The same for a caller that has the root. */
   public static SslContext forGuest(X509Certificate root, TlsProvider provider) {
     return build(client(RoleTrustManager.only(root), provider), provider, false, PROTOCOL);
+  }
+
+  /** Makes the context of a page: it asks for no certificate. */
+  public static SslContext forBrowsers(
+      List<X509Certificate> chain, PrivateKey key, boolean requirePostQuantum) {
+    return build(
+        SslContextBuilder.forServer(key, chain), TlsProvider.preferred(), requirePostQuantum, HTTP);
   }
 
   private static SslContextBuilder client(RoleTrustManager.Roots roots, TlsProvider provider) {

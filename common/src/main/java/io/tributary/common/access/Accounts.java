@@ -1,0 +1,106 @@
+package io.tributary.common.access;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
+import io.tributary.common.tls.SiteName;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The people who were given a link to a home's page: a file {@code page-people/NAME} for each.
+ * Their links and passes count only while that file stays as it is.
+ */
+public final class Accounts {
+  private static final int MAX_BYTES = 128 << 10;
+
+  private final Path directory;
+
+  /**
+   * One person.
+   *
+   * @param proof what the page's owner checks at every request, such as a certificate
+   * @param stamp random, so that a name that is admitted anew revives no earlier pass
+   */
+  public record Account(String name, Visitor visitor, String proof, String stamp) {}
+
+  /** Those of a home; nothing is read yet. */
+  public Accounts(Path home) {
+    this.directory = home.resolve("page-people");
+  }
+
+  /** Admits a person. With another role or proof than before, their earlier passes end. */
+  public Account admit(String name, Visitor visitor, String proof) {
+    Optional<Account> known =
+        find(name).filter(old -> old.visitor().equals(visitor) && old.proof().equals(proof));
+    if (known.isPresent()) {
+      return known.get();
+    }
+    Account account =
+        new Account(name, visitor, proof, Long.toHexString(new SecureRandom().nextLong()));
+    try {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+      DurableFiles.writeOwnerOnly(file(name), Json.MAPPER.writeValueAsBytes(account));
+      return account;
+    } catch (IOException e) {
+      throw unusable(e);
+    }
+  }
+
+  /** Ends all links and passes of a person. */
+  public void remove(String name) {
+    try {
+      if (!Files.deleteIfExists(file(name))) {
+        String[] names = Objects.requireNonNullElse(directory.toFile().list(), new String[0]);
+        Arrays.sort(names);
+        throw UserErrorException.usage(
+            "%s has no access to this page; %s"
+                .formatted(
+                    name,
+                    names.length == 0
+                        ? "no link was made with --person"
+                        : "these have: " + String.join(", ", names)));
+      }
+      DurableFiles.syncDirectory(directory);
+    } catch (IOException e) {
+      throw unusable(e);
+    }
+  }
+
+  /** A file that cannot be read admits nobody. */
+  Optional<Account> find(String name) {
+    try {
+      return Optional.ofNullable(
+          Json.MAPPER
+              .readerFor(Account.class)
+              .with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+              .readValue(BoundedFile.read(file(name), MAX_BYTES)));
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  private Path file(String name) {
+    if (SiteName.ifValid(name).isEmpty()) {
+      throw UserErrorException.usage(
+          "the person's name \"%s\" is not valid: use 1 to %d of a-z 0-9 . _ - and begin with a letter or a digit"
+              .formatted(OneLine.of(name), SiteName.MAX_CHARACTERS));
+    }
+    return directory.resolve(name);
+  }
+
+  private UserErrorException unusable(IOException e) {
+    return UserErrorException.failed(
+        "%s cannot be written (%s): ask as the home's user, and check its disk"
+            .formatted(directory, OneLine.of(e)),
+        e);
+  }
+}

@@ -1,0 +1,233 @@
+package io.tributary.common.access;
+
+import io.tributary.common.audit.Audit;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.DurableFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The secrets of a home's page. A link has a one-time code, which a browser exchanges for a pass.
+ *
+ * <pre>
+ * HOME/admin-token       for commands on this machine; new at each start, which ends all codes
+ *     /page-key          signs the passes, so they outlive a restart
+ *     /view-token        a pass that only reads and never expires, for monitors
+ *     /page-signed-out/  an empty file for each pass that was ended before its time
+ * </pre>
+ */
+public final class Passes {
+  private static final Logger LOG = LoggerFactory.getLogger(Passes.class);
+  private static final int KEY_BYTES = 32;
+  private static final Duration CODE_LIFE = Duration.ofHours(1);
+  private static final Duration PASS_LIFE = Duration.ofDays(7);
+  private static final Claim TOKEN = new Claim(Claim.Kind.ADMIN, Claim.MONITOR.id(), List.of());
+
+  /** What a page's owner says of access. */
+  public interface Rules {
+    /** The role of the admin token, and of passes that name nobody. */
+    default Role tokenRole() {
+      return Role.VIEWER;
+    }
+
+    /** The role of a link that the home's user has made in their own name. */
+    default Role ownerRole() {
+      return tokenRole();
+    }
+
+    /** Why an account does not count any more, if so. */
+    default Optional<String> objection(Accounts.Account account) {
+      return Optional.empty();
+    }
+  }
+
+  private final String token = newSecret();
+  private final String key;
+  private final Path signedOut;
+  private final Accounts accounts;
+  private final Rules rules;
+  private final Clock clock;
+  private final Set<String> usedCodes = ConcurrentHashMap.newKeySet();
+
+  /** Writes the tokens of a home that the caller holds. */
+  public Passes(Path home, Rules rules, Clock clock) throws IOException {
+    this.signedOut = home.resolve("page-signed-out");
+    this.accounts = new Accounts(home);
+    this.rules = rules;
+    this.clock = clock;
+    Path file = home.resolve("page-key");
+    if (!Files.exists(file) || Files.size(file) != 2 * KEY_BYTES) {
+      if (Files.exists(file)) {
+        LOG.warn(
+            "{} is damaged and made anew: browsers must sign in again, and view-token changes",
+            file);
+      }
+      DurableFiles.writeOwnerOnly(file, Claim.bytes(newSecret()));
+    }
+    this.key = read(file);
+    DurableFiles.writeOwnerOnly(home.resolve("admin-token"), Claim.bytes(token));
+    DurableFiles.writeOwnerOnly(home.resolve("view-token"), Claim.bytes(Claim.MONITOR.signed(key)));
+  }
+
+  /** Returns 256 random bits in hexadecimal. */
+  public static String newSecret() {
+    byte[] secret = new byte[KEY_BYTES];
+    new SecureRandom().nextBytes(secret);
+    return HexFormat.of().formatHex(secret);
+  }
+
+  /** A code in the name of the system's user, or one that only looks. */
+  public static String code(Path home, boolean mayChange) {
+    return mayChange
+        ? code(home, Claim.Kind.ADMIN, List.of(Audit.user()))
+        : code(home, Claim.Kind.VIEW, List.of());
+  }
+
+  /** A code for a person. */
+  public static String code(Path home, Accounts.Account person) {
+    return code(
+        home, Claim.Kind.PERSON, List.of(person.visitor().who(), person.name(), person.stamp()));
+  }
+
+  private static String code(Path home, Claim.Kind kind, List<String> holder) {
+    try {
+      return Claim.until(Instant.now().plus(CODE_LIFE), kind, holder)
+          .signed(read(home.resolve("admin-token")) + read(home.resolve("page-key")));
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "the admin token of " + home + " cannot be read (" + OneLine.of(e) + "): ask as its user",
+          e);
+    }
+  }
+
+  private static String read(Path file) throws IOException {
+    return Files.readString(file, StandardCharsets.ISO_8859_1);
+  }
+
+  /** The pass for a code or a token. {@link #visitor} tells whether it counts. */
+  public String exchange(String secret) throws NotSignedInException {
+    if (Claim.verified(secret, key).isPresent()) {
+      return secret; // a pass never buys a longer one
+    }
+    Claim claim = isToken(secret) ? TOKEN : spend(secret);
+    return Claim.until(clock.instant().plus(PASS_LIFE), claim.kind(), claim.holder()).signed(key);
+  }
+
+  private Claim spend(String code) throws NotSignedInException {
+    // Older commands sign with the token alone. A copy of that must not buy anybody's name.
+    Optional<Claim> claim =
+        Claim.verified(code, token + key)
+            .or(
+                () ->
+                    Claim.verified(code, token)
+                        .filter(old -> old.holder().isEmpty() && old.kind() != Claim.Kind.PERSON));
+    usedCodes.removeIf(id -> Claim.isOver(id, clock));
+    return claim
+        .filter(good -> usedCodes.add(good.id()) && !Claim.isOver(good.id(), clock))
+        .orElseThrow(
+            () ->
+                new NotSignedInException(
+                    claim.map(Claim::who).orElse(null),
+                    "This link is used, over an hour old or from before a restart; or the token is wrong."));
+  }
+
+  /**
+   * Who holds a pass or a token now.
+   *
+   * @param address of a request over HTTPS; null on loopback
+   */
+  public Visitor visitor(String secret, @Nullable String address) throws NotSignedInException {
+    Claim claim =
+        isToken(secret)
+            ? TOKEN
+            : Claim.verified(secret, key)
+                .orElseThrow(
+                    () ->
+                        new NotSignedInException(
+                            null,
+                            "sign in by a link, or send the bearer token in the home's admin-token file; to read, that in view-token"));
+    if (Claim.isOver(claim.id(), clock) || !Files.notExists(signedOut.resolve(claim.id()))) {
+      throw new NotSignedInException(claim.who(), "this sign-in has ended: open a new link");
+    }
+    return switch (claim.kind()) {
+      case VIEW -> new Visitor(claim.who(), Role.VIEWER, null, address);
+      case PERSON -> person(claim, address);
+      case ADMIN -> {
+        if (claim.holder().isEmpty() && address != null) {
+          throw new NotSignedInException(
+              claim.who(),
+              "the admin token names nobody, so it works on loopback only: sign in by a link");
+        }
+        yield new Visitor(
+            claim.who(),
+            claim.holder().isEmpty() ? rules.tokenRole() : rules.ownerRole(),
+            null,
+            address);
+      }
+    };
+  }
+
+  private Visitor person(Claim claim, @Nullable String address) throws NotSignedInException {
+    Accounts.Account account =
+        accounts
+            .find(claim.holder().get(1))
+            .filter(found -> claim.holder().get(2).equals(found.stamp()))
+            .orElseThrow(
+                () ->
+                    new NotSignedInException(
+                        claim.who(),
+                        "the access of " + claim.who() + " is revoked: ask for a new link"));
+    Optional<String> objection = rules.objection(account);
+    if (objection.isPresent()) {
+      throw new NotSignedInException(claim.who(), objection.get());
+    }
+    return new Visitor(claim.who(), account.visitor().role(), account.visitor().site(), address);
+  }
+
+  /**
+   * Ends a pass for good, and says whether it was one. The two tokens stay, since programs share
+   * them.
+   */
+  public synchronized boolean signOut(String secret) {
+    Optional<Claim> claim = Claim.verified(secret, key).filter(any -> !any.equals(Claim.MONITOR));
+    if (claim.isEmpty()) {
+      return false;
+    }
+    try {
+      DurableFiles.createOwnerOnlyDirectories(signedOut);
+      DurableFiles.write(signedOut.resolve(claim.get().id()), new byte[0]);
+      try (DirectoryStream<Path> over =
+          Files.newDirectoryStream(
+              signedOut, file -> Claim.isOver(file.getFileName().toString(), clock))) {
+        for (Path file : over) {
+          Files.delete(file);
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "the sign-out cannot be written (" + OneLine.of(e) + "): check the home's disk", e);
+    }
+  }
+
+  private boolean isToken(String secret) {
+    return MessageDigest.isEqual(Claim.bytes(secret), Claim.bytes(token));
+  }
+}

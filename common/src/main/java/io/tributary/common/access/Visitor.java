@@ -1,0 +1,18 @@
+package io.tributary.common.access;
+
+import io.tributary.common.tls.PeerIdentity;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Somebody who has proved who they are.
+ *
+ * @param who as the audit names them
+ * @param site of a steward at the coordinator, who may see nothing of other sites
+ * @param address where the request came from; null on loopback
+ */
+public record Visitor(String who, Role role, @Nullable String site, @Nullable String address) {
+  /** The holder of a certificate. */
+  public static Visitor of(PeerIdentity.Person person, @Nullable String address) {
+    return new Visitor(person.toString(), Role.named(person.role()), person.site(), address);
+  }
+}

@@ -1,0 +1,193 @@
+package io.tributary.common.http;
+
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives one request on the event loop. A body beyond {@link #SMALL_BYTES} is read on only if the
+ * handler asks for it, so a stranger cannot fill the memory.
+ */
+final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
+  /** For the handshake and the request; and again for taking an answer that is no stream. */
+  static final int LIMIT_SECONDS = 10;
+
+  private static final int SMALL_BYTES = 8 << 10;
+
+  private final Channel channel;
+  private final String address;
+  private final Executor threads;
+  private final Consumer<Exchange> handler;
+  private final CompletableFuture<byte[]> body = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+  private ByteArrayOutputStream received = new ByteArrayOutputStream();
+  private @Nullable HttpRequest undispatched;
+  private volatile boolean handled;
+
+  HttpConnection(Channel channel, Executor threads, Consumer<Exchange> handler) {
+    this.channel = channel;
+    this.address =
+        channel.remoteAddress() instanceof InetSocketAddress remote
+            ? remote.getAddress().getHostAddress()
+            : "unknown";
+    this.threads = threads;
+    this.handler = handler;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    Future<?> limit = cutLater();
+    var unused = arrived.thenRun(() -> limit.cancel(false));
+    channel
+        .closeFuture()
+        .addListener(
+            closed -> body.completeExceptionally(new EOFException("the request broke off")));
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, HttpObject part) {
+    if (arrived.isDone()) {
+      return;
+    }
+    if (part.decoderResult().isFailure()) {
+      refuse(HttpResponseStatus.BAD_REQUEST);
+      return;
+    }
+    if (part instanceof HttpRequest head) {
+      undispatched = head;
+    }
+    if (part instanceof HttpContent content && !body.isDone()) {
+      if (received.size() + content.content().readableBytes() > Exchange.MAX_BODY_BYTES) {
+        body.completeExceptionally(new Exchange.TooLargeException());
+      } else {
+        received.writeBytes(ByteBufUtil.getBytes(content.content()));
+      }
+    }
+    if (part instanceof LastHttpContent) {
+      channel.config().setAutoRead(false);
+      body.complete(received.toByteArray());
+      received = new ByteArrayOutputStream();
+      arrived.complete(true);
+    }
+    if (undispatched != null && (arrived.isDone() || received.size() > SMALL_BYTES)) {
+      dispatch(new Exchange(this, channel, undispatched));
+      undispatched = null;
+    }
+  }
+
+  private void dispatch(Exchange exchange) {
+    channel.config().setAutoRead(false);
+    handled = true;
+    try {
+      threads.execute(
+          () -> {
+            try {
+              handler.accept(exchange);
+            } finally {
+              if (handled) {
+                cut();
+              }
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      refuse(HttpResponseStatus.SERVICE_UNAVAILABLE);
+    }
+  }
+
+  private void refuse(HttpResponseStatus status) {
+    FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status);
+    response.headers().set("Content-Length", 0).set("Connection", "close");
+    end(response);
+  }
+
+  /** Waits for the rest of the body. */
+  byte[] body() throws IOException {
+    readOn();
+    try {
+      return body.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e);
+    }
+  }
+
+  boolean hasArrived() {
+    return arrived.isDone();
+  }
+
+  /**
+   * Sends the answer's last part. What is left of the request is dropped first, or a reset would
+   * overtake the answer.
+   */
+  void end(HttpObject last) {
+    handled = false;
+    body.completeExceptionally(new EOFException("the request is answered"));
+    readOn();
+    var unusedLimit = cutLater();
+    channel
+        .writeAndFlush(last)
+        .addListener(
+            written -> {
+              var unused = arrived.thenRun(channel::close);
+            });
+  }
+
+  private void readOn() {
+    channel.eventLoop().execute(() -> channel.config().setAutoRead(!arrived.isDone()));
+  }
+
+  private Future<?> cutLater() {
+    Future<?> limit = channel.eventLoop().schedule(this::cut, LIMIT_SECONDS, TimeUnit.SECONDS);
+    channel.closeFuture().addListener(closed -> limit.cancel(false));
+    return limit;
+  }
+
+  /** Closes the socket at once, without waiting for TLS to take leave. */
+  void cut() {
+    ChannelHandlerContext first = channel.pipeline().firstContext();
+    if (first != null && channel.isOpen()) {
+      var unused = first.close();
+    }
+  }
+
+  boolean isHandled() {
+    return handled;
+  }
+
+  String address() {
+    return address;
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent && !arrived.isDone()) {
+      cut();
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    cut(); // not logged: anybody can cause it
+  }
+}

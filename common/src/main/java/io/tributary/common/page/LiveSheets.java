@@ -1,0 +1,143 @@
+package io.tributary.common.page;
+
+import io.tributary.common.http.Exchange;
+import io.tributary.common.page.PageServer.Answer;
+import io.tributary.common.store.Json;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Streams a subject's sheet to its viewers, as server-sent events. */
+final class LiveSheets {
+  private static final Logger LOG = LoggerFactory.getLogger(LiveSheets.class);
+  private static final int MAX_VIEWERS = 24;
+  private static final long LEAVE_MILLIS = 2_000;
+
+  /** All viewers share one sheet in each such time. */
+  private static final long TICK_MILLIS = 750;
+
+  /** Then a stream ends and its browser asks again: one that does not read is gone. */
+  private static final long STREAM_MILLIS = 50_000;
+
+  /** What a viewer sees; the site is null for those who may see all. */
+  private record View(String job, String site) {}
+
+  /** A sheet, and each of its sections as a string of JSON. */
+  private record Drawn(long tick, List<Sheet.Section> sections, List<byte[]> json) {}
+
+  private final PageServer.Subject subject;
+  private final Semaphore seats = new Semaphore(MAX_VIEWERS);
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Map<View, Drawn> drawn = new HashMap<>(); // guarded by this
+
+  LiveSheets(PageServer.Subject subject) {
+    this.subject = subject;
+  }
+
+  int viewers() {
+    return MAX_VIEWERS - seats.availablePermits();
+  }
+
+  /** Ends early when the viewer signs out or is revoked. */
+  void stream(Exchange exchange, Session session, String job) throws IOException {
+    if (!seats.tryAcquire()) {
+      Answer.error(429, MAX_VIEWERS + " viewers are here, the most there may be").sendTo(exchange);
+      return;
+    }
+    try (OutputStream out = exchange.stream(Map.of("Content-Type", "text/event-stream"))) {
+      List<byte[]> sent = List.of();
+      long end = nowMillis() + STREAM_MILLIS;
+      boolean last = false;
+      while (true) {
+        List<byte[]> sections =
+            sections(
+                new View(job, session.visitor().site()),
+                last ? Long.MAX_VALUE : Math.floorDiv(nowMillis(), TICK_MILLIS));
+        out.write(event(sections, sent));
+        sent = sections;
+        if (last || nowMillis() > end) {
+          return;
+        }
+        last =
+            closing.await(
+                TICK_MILLIS - Math.floorMod(nowMillis(), TICK_MILLIS), TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      seats.release();
+    }
+  }
+
+  /** An array of the sections, with null for one that this viewer has already. */
+  private static byte[] event(List<byte[]> sections, List<byte[]> sent) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (int i = 0; i < sections.size(); i++) {
+      out.writeBytes(ascii(i == 0 ? "data:[" : ","));
+      out.writeBytes(
+          i < sent.size() && Arrays.equals(sent.get(i), sections.get(i))
+              ? ascii("null")
+              : sections.get(i));
+    }
+    out.writeBytes(ascii(sections.isEmpty() ? ":busy\n\n" : "]\n\n"));
+    return out.toByteArray();
+  }
+
+  /** None when the subject does not say. */
+  private synchronized List<byte[]> sections(View view, long tick) throws IOException {
+    Drawn before = drawn.getOrDefault(view, new Drawn(Long.MIN_VALUE, List.of(), List.of()));
+    if (before.tick() >= tick) {
+      return before.json();
+    }
+    List<Sheet.Section> sections = List.of();
+    try {
+      sections =
+          (view.site() == null
+                  ? subject.sheet(view.job())
+                  : subject.stewardsSheet(view.site(), view.job()))
+              .sections();
+    } catch (RuntimeException e) {
+      LOG.debug("the page is not drawn now", e);
+    }
+    List<byte[]> json = new ArrayList<>();
+    for (Sheet.Section section : sections) {
+      int at = json.size();
+      boolean known = at < before.sections().size() && section.equals(before.sections().get(at));
+      json.add(known ? before.json().get(at) : Json.MAPPER.writeValueAsBytes(section.html()));
+    }
+    if (drawn.size() > MAX_VIEWERS) {
+      drawn.clear();
+    }
+    drawn.put(view, new Drawn(tick, sections, json));
+    return json;
+  }
+
+  private static long nowMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+
+  private static byte[] ascii(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Viewers get a last sheet, so that their page shows how a job has ended. */
+  void close() {
+    closing.countDown();
+    try {
+      boolean unusedGone = seats.tryAcquire(MAX_VIEWERS, LEAVE_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,283 @@
+package io.tributary.coordinator;
+
+import io.tributary.common.access.Role;
+import io.tributary.common.access.Visitor;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.TaskJobs;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.page.PageServer.Answer;
+import io.tributary.common.page.Route;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.store.HomeBases;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+
+/**
+ * What the person who runs the coordinator can ask it and have it do, as JSON over HTTP, and which
+ * roles may.
+ *
+ * <pre>
+ * GET  /v1/status              {@link JobStatus} of the running job, or else of the newest
+ * GET  /v1/rounds              its history alone
+ * GET  /v1/jobs                list of {@link JobView}
+ * POST /v1/jobs                a job as YAML or JSON text → 201 and its {@link JobView}
+ * GET  /v1/jobs/NAME           {@link JobDetails}
+ * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
+ * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
+ * GET  /v1/jobs/NAME/result    {@link JobResult} of a completed analysis
+ * GET  /v1/jobs/NAME/tensors    names and shapes; /weights/N: the model from byte N on, in Base64
+ * GET  /v1/audit/home/page/N    an {@link Audit.Page}; with certs for home, that of the authority
+ * POST /v1/jobs/NAME/pause     → 200 and its {@link JobView}; 202 when it will take a while
+ * POST /v1/jobs/NAME/resume
+ * POST /v1/jobs/NAME/stop
+ * POST /v1/bases             a job's model.base → how much of that file is here
+ * POST /v1/bases/DIGEST/bytes/N   a piece of it, from byte N on
+ * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name
+ * GET  /v1/sites               list of {@link SiteView}: who is connected or ejected
+ * POST /v1/sites/NAME/eject    → 200 and its {@link SiteView}
+ * POST /v1/sites/NAME/readmit
+ * </pre>
+ *
+ * <p>An error is an object with {@code error}, a sentence, and {@code kind}, a {@link
+ * UserErrorException.Kind} in lower case.
+ */
+final class AdminApi {
+  private static final int PIECE_BYTES = 1 << 20;
+  private static final long ANSWER_TIMEOUT_MILLIS = 2_000;
+  private static final long CHANGE_TIMEOUT_MILLIS = 5_000;
+
+  private final Jobs jobs;
+  private final Sites sites;
+  private final AdminServer.Books books;
+  private final HomeBases bases;
+  private final Map<BaseModel, CompletableFuture<HomeBases.Upload>> settling =
+      new ConcurrentHashMap<>();
+
+  AdminApi(Jobs jobs, Sites sites, AdminServer.Books books) {
+    this.jobs = jobs;
+    this.sites = sites;
+    this.books = books;
+    this.bases = new HomeBases(books.home());
+  }
+
+  List<Route> routes() {
+    Role operator = Role.OPERATOR;
+    Role[] watchers = {operator, Role.AUDITOR, Role.VIEWER};
+    Role[] all = {operator, Role.AUDITOR, Role.VIEWER, Role.STEWARD};
+    return List.of(
+        Route.look("/v1/status", call -> seen(jobs.status()), watchers),
+        Route.look(
+            "/v1/rounds", call -> seen(jobs.status().thenApply(JobStatus::history)), watchers),
+        Route.look("/v1/jobs", call -> list(call.visitor()), all),
+        Route.action("/v1/jobs", call -> submit(call.visitor(), job(call.body())), operator),
+        Route.look("/v1/jobs/NAME", call -> seen(jobs.show(call.name())), watchers),
+        Route.look("/v1/jobs/NAME/spec", call -> spec(call, TaskJobs::withBothKeys), all),
+        Route.look("/v1/jobs/NAME/yaml", call -> spec(call, ConfigReader::toYaml), all),
+        Route.look("/v1/jobs/NAME/tensors", call -> spec(call, AdminApi::tensors), watchers),
+        Route.look("/v1/jobs/NAME/rounds/N", call -> rounds(call.name(), call.number()), watchers),
+        Route.look("/v1/jobs/NAME/result", call -> result(call.name()), watchers),
+        Route.look(
+            "/v1/jobs/NAME/weights/N", call -> weights(call.name(), call.number()), operator),
+        Route.action("/v1/jobs/NAME/pause", call -> change(call.name(), jobs::pause), operator),
+        Route.action("/v1/jobs/NAME/resume", call -> change(call.name(), jobs::resume), operator),
+        Route.action("/v1/jobs/NAME/stop", call -> change(call.name(), jobs::stop), operator),
+        Route.look(
+            "/v1/audit/NAME/page/N",
+            call -> auditPage(call.visitor(), call.name(), call.number()),
+            operator,
+            Role.AUDITOR,
+            Role.STEWARD),
+        Route.action("/v1/bases", call -> settle(base(call.body())), operator),
+        Route.upload("/v1/bases/NAME/bytes/N", this::append, operator),
+        Route.action("/v1/check", call -> check(job(call.body())), operator),
+        Route.look("/v1/sites", call -> seen(sites.list()), watchers),
+        Route.action(
+            "/v1/sites/NAME/eject", call -> seen(sites.eject(new SiteName(call.name()))), operator),
+        Route.action(
+            "/v1/sites/NAME/readmit",
+            call -> seen(sites.readmit(new SiteName(call.name()))),
+            operator));
+  }
+
+  private Answer list(Visitor asker) {
+    return seen(
+        jobs.list()
+            .thenApply(
+                all ->
+                    asker.site() == null ? all : all.stream().map(AdminApi::forSteward).toList()));
+  }
+
+  /** A reason may name other sites. */
+  private static JobView forSteward(JobView job) {
+    return Kinds.with(Kinds.with(job, "reason", null), "model-directory", null);
+  }
+
+  private Answer spec(Route.Call call, Function<JobSpec, ?> form) {
+    return seen(jobs.spec(call.name()).thenApply(form));
+  }
+
+  private static List<?> tensors(JobSpec job) {
+    return job.modelConfig().layout().tensors().stream()
+        .map(tensor -> Map.of("name", tensor.name(), "shape", tensor.shape()))
+        .toList();
+  }
+
+  private Answer result(String job) {
+    return Answer.of(200, JobResult.of(views().of(views().named(job))));
+  }
+
+  private Answer check(JobSpec job) {
+    return done(sites.check(job), Sites.CHECK_MILLIS + ANSWER_TIMEOUT_MILLIS, 200)
+        .orElseGet(AdminApi::busy);
+  }
+
+  private JobViews views() {
+    return new JobViews(books.ledger(), books.home(), row -> JobViews.label(row.state()));
+  }
+
+  private Answer rounds(String job, long first) {
+    List<String> all = books.ledger().records(views().named(job).runId());
+    StringJoiner some = new StringJoiner(",", "[", "]");
+    for (long i = first; i < all.size() && some.length() < PIECE_BYTES; i++) {
+      some.add(all.get((int) i));
+    }
+    return new Answer(200, "application/json", some.toString(), null);
+  }
+
+  private Answer weights(String name, long offset) {
+    JobView job = views().of(views().named(name));
+    if (job.modelDigest() == null) {
+      throw UserErrorException.failed("job " + name + " has no model yet: wait until it runs");
+    }
+    try (FileChannel file =
+        FileChannel.open(
+            new ModelDirectory(Path.of(job.modelDirectory())).weightsFile(job.modelDigest()))) {
+      return Answer.of(
+          200,
+          Channels.newInputStream(file.position(Math.min(offset, file.size())))
+              .readNBytes(PIECE_BYTES));
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "the model of job %s cannot be read (%s): if the job runs, ask again"
+              .formatted(name, OneLine.of(e)),
+          e);
+    }
+  }
+
+  private Answer auditPage(Visitor asker, String name, long place) {
+    Audit.Page page = Audit.page(name.equals("certs") ? books.authority() : books.home(), place);
+    return Answer.of(
+        200,
+        asker.site() == null
+            ? page
+            : new Audit.Page(
+                page.lines().stream()
+                    .filter(line -> line.contains(",\"site\":\"" + asker.site() + "\""))
+                    .toList(),
+                page.next(),
+                false));
+  }
+
+  private static BaseModel base(InputStream body) throws IOException {
+    return ConfigReader.readJson(
+        body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1), BaseModel.class, "the base model");
+  }
+
+  private Answer append(Route.Call call) throws IOException {
+    return Answer.of(200, bases.append(call.name(), call.number(), call.body().readAllBytes()));
+  }
+
+  /**
+   * Hashing gigabytes outlasts a request: then the answer is 202, and who asks again waits for the
+   * same work.
+   */
+  private Answer settle(BaseModel base) {
+    CompletableFuture<HomeBases.Upload> work =
+        settling.computeIfAbsent(
+            base, any -> CompletableFuture.supplyAsync(() -> bases.settle(base)));
+    Optional<Answer> answer = done(work, CHANGE_TIMEOUT_MILLIS, 200);
+    answer.ifPresent(any -> settling.remove(base, work));
+    return answer.orElseGet(() -> Answer.of(202, new HomeBases.Upload(base.bytes(), false)));
+  }
+
+  private static JobSpec job(InputStream body) throws IOException {
+    byte[] text = body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1);
+    return ConfigReader.readYamlText(text, JobSpec.class, "the submitted job");
+  }
+
+  private Answer submit(Visitor asker, JobSpec job) {
+    return done(
+            jobs.submit(job)
+                .thenApply(
+                    view -> {
+                      books
+                          .audit()
+                          .note(
+                              asker.who(),
+                              "submitted",
+                              "run",
+                              view.runId(),
+                              "job",
+                              Sha256.hex(job.toJson()));
+                      return view;
+                    }),
+            CHANGE_TIMEOUT_MILLIS,
+            201)
+        .orElseGet(
+            () ->
+                Answer.error(
+                    503,
+                    "the coordinator is too busy to say whether it has taken the job: `tributary"
+                        + " job list` tells"));
+  }
+
+  private Answer change(String name, Function<String, CompletableFuture<JobView>> change) {
+    return done(change.apply(name), CHANGE_TIMEOUT_MILLIS, 200)
+        .or(() -> done(jobs.show(name).thenApply(JobDetails::job), ANSWER_TIMEOUT_MILLIS, 202))
+        .orElseGet(AdminApi::busy);
+  }
+
+  private static Answer seen(CompletableFuture<?> answer) {
+    return done(answer, ANSWER_TIMEOUT_MILLIS, 200).orElseGet(AdminApi::busy);
+  }
+
+  static Answer busy() {
+    return Answer.error(503, "the coordinator is too busy or stopping: ask again");
+  }
+
+  /** Nothing when the answer does not come in time. */
+  private static Optional<Answer> done(CompletableFuture<?> answer, long timeoutMillis, int code) {
+    try {
+      return Optional.of(Answer.of(code, answer.get(timeoutMillis, TimeUnit.MILLISECONDS)));
+    } catch (TimeoutException e) {
+      return Optional.empty();
+    } catch (ExecutionException e) {
+      return Optional.of(
+          e.getCause() instanceof UserErrorException user ? Answer.explaining(user) : busy());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Optional.of(busy());
+    }
+  }
+}
