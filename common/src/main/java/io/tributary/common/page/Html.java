@@ -45,17 +45,7 @@ final class Html {
     StringBuilder out =
         new StringBuilder("<section><div class=top><h1>" + escaped(title) + "</h1>");
     for (String verb : verbs) {
-      out.append(
-          "<button data-verb='"
-              + escaped(verb)
-              + "' data-job='"
-              + escaped(title)
-              + "'>"
-              + escaped(
-                  verb.equals("submit")
-                      ? "New job"
-                      : Character.toUpperCase(verb.charAt(0)) + verb.substring(1))
-              + "</button>");
+      out.append(button(verb, title));
     }
     cell(Cell.of(state.text(), state.look()), "p role=status", out.append("</div>"));
     return out + "</p>" + bar(state.done(), state.total()) + list(facts) + "</section>";
@@ -116,13 +106,32 @@ final class Html {
         .append('>')
         .append(bar(cell.done(), cell.total()));
     out.append(
-        cell.look() == Look.JOB
-            ? "<a href='#job="
-                + URLEncoder.encode(cell.text(), StandardCharsets.UTF_8)
-                + "'>"
-                + escaped(cell.text())
-                + "</a>"
-            : escaped(cell.text()));
+        switch (cell.look()) {
+          case JOB ->
+              "<a href='#job="
+                  + URLEncoder.encode(cell.text(), StandardCharsets.UTF_8)
+                  + "'>"
+                  + escaped(cell.text())
+                  + "</a>";
+          case REVIEW -> button("review", cell.text());
+          default -> escaped(cell.text());
+        });
+  }
+
+  private static String button(String verb, String job) {
+    String label =
+        switch (verb) {
+          case "submit" -> "New job";
+          case "invite" -> "Invite a site";
+          default -> Character.toUpperCase(verb.charAt(0)) + verb.substring(1);
+        };
+    return "<button data-verb='"
+        + escaped(verb)
+        + "' data-job='"
+        + escaped(job)
+        + "'>"
+        + escaped(label)
+        + "</button>";
   }
 
   private static String list(Map<String, Cell> facts) {

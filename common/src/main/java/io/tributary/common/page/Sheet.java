@@ -40,7 +40,9 @@ public record Sheet(List<Section> sections) {
     BAD,
     CODE,
     /** A link to the job of this name. */
-    JOB
+    JOB,
+    /** A button that opens the job of this digest for a steward's review. */
+    REVIEW
   }
 
   /** A text; with a total above 0, a bar stands before it. */

@@ -1,0 +1,122 @@
+// A job as a form beside its YAML, checked by the server while one types.
+// The form writes the YAML until the user edits that. Then the YAML counts.
+import {post, reason} from './api.js';
+import {confirmed} from './confirm.js';
+import {button, el, form, say} from './dom.js';
+import {JobForm} from './job-form.js';
+
+/** @typedef {{yaml: string, fetches?: string, problems: import('./job-form.js').Problem[]}} Draft */
+
+const QUIET_MILLIS = 250;
+
+export class JobEditor {
+  #choice = el('fieldset', {}, el('legend', {class: 'hint'}, 'What should the sites do together?'));
+  #fields = el('fieldset', {'aria-label': 'Settings'});
+  #yaml = el('textarea', {id: 'yaml', class: 'code', rows: 16, spellcheck: 'false', autocapitalize: 'off', 'aria-describedby': 'verdict'});
+  #verdict = el('p', {id: 'verdict', role: 'status'});
+  #notice = el('div', {class: 'actions', hidden: true}, 'The edited YAML counts now.', button('Back to the form', () => this.#discard()));
+  #edited = false;
+  #changes = 0;
+  #timer = 0;
+  #form;
+
+  /**
+   * @param {import('./job-form.js').Template[]} templates
+   * @param {Node[]} actions what stands below the YAML
+   */
+  constructor(templates, actions) {
+    const forms = templates.map(template => new JobForm(template));
+    this.#form = forms[0];
+    this.#choice.append(el('div', {class: 'templates'}, ...forms.map(each => this.#card(each))));
+    this.#fields.append(this.#form.element);
+    this.#fields.addEventListener('input', () => this.#changed());
+    this.#yaml.addEventListener('input', () => this.#setEdited(true));
+    this.sections = [
+      el('section', {}, el('h1', {}, 'New job'), this.#choice),
+      el('section', {class: 'larger'}, el('h2', {}, 'Settings'), this.#notice, form(() => this.#changed(), this.#fields)),
+      el('section', {class: 'smaller'},
+        el('h2', {}, el('label', {for: 'yaml'}, 'The job as YAML')),
+        el('p', {class: 'hint'}, 'Every site will see it. Edit it for more keys, or paste any job.'),
+        this.#yaml, this.#verdict, ...actions),
+    ];
+    this.#changed();
+  }
+
+  /** @param {string} yaml */
+  edit(yaml) {
+    this.#yaml.value = yaml;
+    this.#setEdited(true);
+  }
+
+  /** The draft if it is right. Else the focus goes to what is wrong. */
+  async valid() {
+    const draft = await this.#check();
+    if (draft.problems.length === 0) return draft;
+    if (this.#edited) this.#yaml.focus();
+    else this.#form.insist(draft.problems);
+    return null;
+  }
+
+  /** @param {JobForm} offered */
+  #card(offered) {
+    const {id, title, about} = offered.template;
+    const radio = el('input', {type: 'radio', name: 'template', value: id, checked: offered === this.#form});
+    radio.addEventListener('change', () => {
+      this.#form = offered;
+      this.#fields.replaceChildren(offered.element);
+      this.#changed();
+    });
+    return el('label', {}, radio, title, el('span', {class: 'hint'}, about));
+  }
+
+  async #discard() {
+    if (!await confirmed('Go back to the form?', 'Your changes to the YAML are lost.', 'Discard the changes')) return;
+    this.#setEdited(false);
+    this.#form.controls[0].focus();
+  }
+
+  /** @param {boolean} edited */
+  #setEdited(edited) {
+    this.#edited = edited;
+    this.#choice.disabled = edited;
+    this.#fields.disabled = edited;
+    this.#notice.hidden = !edited;
+    this.#changed();
+  }
+
+  #changed() {
+    this.#changes++;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#check().catch(error => this.#judge('Not checked: ' + reason(error), 'warn')), QUIET_MILLIS);
+  }
+
+  async #check() {
+    clearTimeout(this.#timer);
+    const asked = this.#changes;
+    /** @type {Draft} */
+    const draft = await post('v1/drafts', this.#edited ? {yaml: this.#yaml.value} : this.#form.request());
+    if (asked === this.#changes) this.#show(draft); // else it is about an older text
+    return draft;
+  }
+
+  /** @param {Draft} draft */
+  #show({yaml, fetches, problems}) {
+    if (!this.#edited) this.#yaml.value = yaml;
+    this.#form.show(problems);
+    const general = problems.find(problem => !problem.field);
+    const open = this.#form.template.fields.filter(({key}) => problems.some(({field}) => field === key));
+    this.#yaml.ariaInvalid = general ? 'true' : null;
+    if (general) this.#judge(general.message, 'bad message code');
+    else if (open.length > 0) this.#judge(`To fill in or correct: ${open.map(({label}) => label).join(', ')}.`, '');
+    else this.#judge(fetches ? `Ready. ${fetches} is fetched and checked first: keep this page open meanwhile.` : 'Ready to start.', 'good');
+  }
+
+  /**
+   * @param {string} text
+   * @param {string} look
+   */
+  #judge(text, look) {
+    say(this.#verdict, text);
+    this.#verdict.className = look;
+  }
+}

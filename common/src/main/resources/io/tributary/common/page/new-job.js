@@ -1,0 +1,82 @@
+// The view that starts a job, or first asks the sites whether they could take part.
+import {Activity} from './activity.js';
+import {call, jobPath, post, reason} from './api.js';
+import {button, el, table} from './dom.js';
+import {JobEditor} from './job-editor.js';
+
+/** @typedef {{usableRows?: number, missingColumns: string[], unknownValues: object, otherUnits: string[], refusal?: string}} SiteCheck */
+
+/** @type {JobEditor} */
+let editor;
+let typed = false;
+
+/**
+ * @param {HTMLElement} place
+ * @param {AbortSignal} signal
+ * @param {URLSearchParams} wish its "new" may name a job to clone
+ */
+export async function open(place, signal, wish) {
+  if (!typed || !place.firstChild) build(place, await call('v1/templates'));
+  const original = wish.get('new');
+  if (!original) return;
+  const yaml = await call(jobPath(original) + '/yaml').catch(error => '# ' + reason(error));
+  if (signal.aborted) return;
+  editor.edit(`# A copy of ${original}. It starts afresh.\nname: ${original}-2\n` + yaml.replace(/^(name: .*|---)\n/gm, ''));
+  history.replaceState(null, '', '#new');
+  typed = true;
+}
+
+/**
+ * @param {HTMLElement} place
+ * @param {import('./job-form.js').Template[]} templates
+ */
+function build(place, templates) {
+  const activity = new Activity();
+  const answers = el('div', {'aria-live': 'polite'});
+
+  /** The job as the coordinator takes it, or null if the draft is wrong. */
+  async function resolved() {
+    const draft = await editor.valid();
+    return draft && (draft.fetches ? (await activity.task('v1/drafts/resolve', draft.yaml)).result : draft.yaml);
+  }
+
+  async function start() {
+    const job = await resolved();
+    if (!job) return;
+    const made = await post('v1/jobs', job);
+    typed = false;
+    if (!place.hidden) location.hash = 'job=' + made.job;
+  }
+
+  async function askSites() {
+    answers.replaceChildren();
+    const job = await resolved();
+    if (!job) return;
+    activity.show('Asking the sites…');
+    const checks = Object.entries(await post('v1/check', job));
+    answers.append(checks.length > 0 ? table(['site', 'answer'], checks.map(row)) : 'No site is connected.');
+  }
+
+  editor = new JobEditor(templates, [
+    el('div', {class: 'actions'},
+      button('Start the job', () => activity.run(start), {id: 'start', class: 'primary'}),
+      button('Ask the sites first', () => activity.run(askSites))),
+    activity.element,
+    answers,
+  ]);
+  typed = false;
+  place.replaceChildren(...editor.sections);
+  place.oninput = () => {
+    typed = true;
+    answers.replaceChildren();
+  };
+}
+
+/** @param {[string, SiteCheck]} answer */
+function row([site, {usableRows, missingColumns, unknownValues, otherUnits, refusal}]) {
+  const able = 'can take part' + (usableRows === undefined ? '' : `, with ${usableRows || 'fewer than 10'} examples`);
+  const notes = Object.entries({'Missing columns': missingColumns, 'Unknown values in': Object.keys(unknownValues), 'Another unit in': otherUnits})
+    .filter(([, columns]) => columns.length > 0)
+    .map(([what, columns]) => el('p', {class: 'hint'}, `${what}: ${columns.join(', ')}`));
+  return [site, el('div', {class: refusal ? 'bad' : 'good'}, refusal ?? able, ...notes)];
+}

@@ -1,0 +1,93 @@
+// The view of the sites: who is invited, enrolled or revoked.
+import {Activity} from './activity.js';
+import {call, may, pause, post, reason} from './api.js';
+import {confirmed} from './confirm.js';
+import {$, el, table} from './dom.js';
+import {invitationForm, localTime} from './invite.js';
+import {fill, keepingFocus} from './morph.js';
+
+/** @typedef {{site: string, state: string, until?: string}} Enrolment */
+/** @typedef {{site: string, connected: boolean, ejected: boolean}} Presence */
+
+const POLL_MILLIS = 2000;
+/** @type {Record<string, string>} */
+const MOODS = {connected: 'good', away: 'warn', invited: ''};
+
+/**
+ * @param {HTMLElement} place
+ * @param {AbortSignal} signal
+ */
+export async function open(place, signal) {
+  if (!place.firstChild) build(place, await call('v1/enrolments'));
+  await refresh();
+  poll(signal);
+}
+
+/** @param {AbortSignal} signal */
+async function poll(signal) {
+  await pause(POLL_MILLIS);
+  while (!signal.aborted) {
+    await refresh().catch(reason); // the header says when the coordinator is away
+    await pause(POLL_MILLIS);
+  }
+}
+
+/**
+ * @param {HTMLElement} place
+ * @param {{address: string, obstacle?: string}} authority
+ */
+function build(place, {address, obstacle}) {
+  const activity = new Activity();
+  const list = el('div', {id: 'enrolments', tabindex: -1});
+  list.addEventListener('click', ({target}) => {
+    const site = target instanceof HTMLElement && target.dataset.revoke;
+    if (site) activity.run(() => revoke(site));
+  });
+  place.replaceChildren(el('section', {class: 'larger'}, el('h1', {}, 'Sites'), list, activity.element));
+  if (may('POST /v1/sites/NAME/invite')) {
+    place.append(el('section', {class: 'smaller'}, el('h2', {}, 'Invite a site'), obstacle ?? invitationForm(address, refresh)));
+  }
+}
+
+async function refresh() {
+  /** @type {[{sites: Enrolment[]}, Presence[]]} */
+  const [{sites}, present] = await Promise.all([call('v1/enrolments'), call('v1/sites')]);
+  const unlisted = present.filter(({site}) => !sites.some(each => each.site === site));
+  const rows = [...sites, ...unlisted.map(({site}) => ({site, state: 'valid'}))]
+    .map(each => row(each, present.find(({site}) => site === each.site)));
+  const list = $('#enrolments');
+  keepingFocus(list, () => fill(list, [rows.length > 0
+    ? table(['site', 'state', 'valid until', 'action'], rows)
+    : el('p', {}, 'No site yet. Invite each hospital, lab or office that has data. Its data stays there.')]));
+}
+
+/**
+ * @param {Enrolment} enrolment
+ * @param {Presence} [presence]
+ */
+function row({site, state, until}, presence) {
+  const connection = presence?.connected ? 'connected' : 'away';
+  const admission = presence?.ejected ? 'ejected' : connection;
+  const shown = state === 'valid' ? admission : state;
+  const open = until && state !== 'revoked';
+  return [
+    site,
+    el('span', {class: MOODS[shown] ?? 'bad'}, shown),
+    open ? localTime(until) : '',
+    open && may('POST /v1/sites/NAME/revoke')
+      ? el('button', {class: 'danger', 'data-revoke': site, 'aria-label': 'Revoke ' + site}, 'Revoke')
+      : '',
+  ];
+}
+
+/** @param {string} site */
+async function revoke(site) {
+  const consequence = 'It is cut off at once, and its key and any invitation stop working for good. '
+    + 'What it has contributed stays in the models. It can come back with a new invitation.';
+  if (!await confirmed(`Revoke ${site}?`, consequence, 'Revoke the site')) return '';
+  await post(`v1/sites/${site}/revoke`);
+  $('#enrolments').focus(); // its button goes
+  document.querySelector(`[data-invited="${site}"]`)?.remove();
+  await refresh();
+  return `${site} is revoked.`;
+}

@@ -1,0 +1,64 @@
+// Tries a job's model on a text, a row or a conversation.
+import {Activity} from './activity.js';
+import {jobPath} from './api.js';
+import {button, el, form, table} from './dom.js';
+import {control, grid, valuesOf} from './fields.js';
+
+/** @typedef {{text: string, scores: {label: string, probability: number}[], note: string}} Answer */
+
+const VERBS = {row: 'Predict', text: 'Predict', entities: 'Find entities', continuation: 'Continue', chat: 'Send'};
+
+/**
+ * @param {string} job
+ * @param {{kind: keyof typeof VERBS | 'none', fields: import('./fields.js').Field[], obstacle: string}} trial
+ */
+export function trialSection(job, {kind, fields, obstacle}) {
+  const section = el('section', {id: 'trial', class: 'larger'}, el('h2', {}, 'Try the model'));
+  if (kind === 'none') {
+    section.append(el('p', {}, obstacle));
+    return section;
+  }
+  const controls = fields.map(control);
+  const activity = new Activity();
+  const answers = el('div', {role: 'log', 'aria-label': 'Answers'});
+  /** @type {{question: string, answer: string}[]} */
+  const history = [];
+
+  /** @returns {Promise<Answer>} */
+  const ask = async () => (await activity.task(jobPath(job) + '/try', {values: valuesOf(controls), history})).result;
+
+  async function predict() {
+    answers.replaceChildren();
+    const {text, scores, note} = await ask();
+    answers.append(kind === 'continuation' ? el('p', {class: 'turn'}, text) : el('p', {}, 'Prediction: ', el('strong', {}, text)));
+    if (scores.length > 0) answers.append(table([kind === 'entities' ? 'entity' : 'class', 'probability'], scores.map(row)));
+    return note;
+  }
+
+  async function chat() {
+    const question = String(controls[0].read());
+    const {text, note} = await ask();
+    history.push({question, answer: text});
+    answers.append(el('p', {class: 'turn own'}, question), el('p', {class: 'turn'}, text));
+    if (controls[0].read() === question) inputs.reset(); // unless the next message is being typed
+    return note;
+  }
+
+  async function forget() {
+    history.length = 0;
+    answers.replaceChildren();
+  }
+
+  const inputs = form(() => activity.run(kind === 'chat' ? chat : predict), grid(controls),
+    el('div', {class: 'actions'},
+      el('button', {class: 'primary'}, VERBS[kind]),
+      kind === 'chat' ? button('New conversation', () => activity.run(forget)) : '',
+      el('span', {class: 'hint'}, 'What you type goes to the coordinator, and to no site.')));
+  section.append(...kind === 'chat' ? [answers, inputs] : [inputs, answers], activity.element);
+  return section;
+}
+
+/** @param {Answer['scores'][number]} score */
+function row({label, probability}) {
+  return [label, el('span', {}, el('progress', {value: probability, 'aria-hidden': 'true'}), `${(100 * probability).toFixed(1)} %`)];
+}

@@ -1,0 +1,32 @@
+// What the buttons of a sheet do.
+import {call, jobPath, may, post} from './api.js';
+import {confirmed} from './confirm.js';
+
+const ROUTES = {
+  steer: 'POST /v1/jobs/NAME/pause',
+  submit: 'POST /v1/jobs',
+  invite: 'POST /v1/sites/NAME/invite',
+  review: 'POST /v1/approvals/NAME/read',
+};
+
+/** The kinds of buttons that controls.css is to show. */
+export const allowed = () => Object.entries(ROUTES).filter(([, route]) => may(route)).map(([kind]) => kind);
+
+/**
+ * @param {string} verb
+ * @param {string} job
+ */
+export async function act(verb, job) {
+  if (verb === 'review') {
+    await (await import('./review.js')).review(job, call);
+  } else if (verb === 'invite') {
+    location.hash = 'sites';
+  } else if (verb === 'submit') {
+    location.hash = 'new';
+  } else if (verb === 'clone') {
+    location.hash = 'new=' + job;
+  } else if (verb !== 'stop' || await confirmed(`Stop ${job}?`, 'It cannot be resumed. Its newest model stays.', 'Stop the job')) {
+    location.hash = 'job=' + job; // or the next job of the queue would come under the same button
+    await post(`${jobPath(job)}/${verb}`);
+  }
+}
