@@ -2,12 +2,18 @@ package io.tributary.cli;
 
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** The unpacked distribution this process was started from: its launcher says where it is. */
 public final class Distribution {
   private static final String PROPERTY = "tributary.dist";
 
   private Distribution() {}
+
+  /** Empty if this process was not started by a launcher. */
+  public static Optional<Path> find() {
+    return Optional.ofNullable(System.getProperty(PROPERTY)).map(Path::of);
+  }
 
   public static Path path() {
     String path = System.getProperty(PROPERTY);

@@ -40,7 +40,7 @@ public final class HomeBases {
   /**
    * Checks that a job's base model is here; takes it if this process has resolved the job itself.
    */
-  void require(BaseModel base) {
+  public void require(BaseModel base) {
     if (Files.exists(file(base))) {
       return;
     }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
@@ -70,13 +71,32 @@ public final class JobFiles {
     return read(yaml.getBytes(StandardCharsets.UTF_8), directory, source, sites);
   }
 
+  /**
+   * Reads a job from somebody who may not read this machine's files: {@code model.from} is never a
+   * directory.
+   */
+  public static JobSpec fromUntrustedYaml(String yaml, String source, IntSupplier sites) {
+    return resolve(yaml.getBytes(StandardCharsets.UTF_8), source, sites, JobFiles::fromHub);
+  }
+
   private static JobSpec read(byte[] yaml, Path directory, String source, IntSupplier sites) {
+    return resolve(
+        yaml,
+        source,
+        sites,
+        job ->
+            local(job, directory)
+                .map(found -> fromDirectory(job, found))
+                .orElseGet(() -> fromHub(job)));
+  }
+
+  private static JobSpec resolve(
+      byte[] yaml, String source, IntSupplier sites, Function<UnresolvedJob, BaseImport> bases) {
     UnresolvedJob job = UnresolvedJob.of(yaml, source).orElse(null);
     if (job == null) {
       return ConfigReader.readYamlText(yaml, JobSpec.class, source);
     }
-    BaseImport base =
-        local(job, directory).map(found -> fromDirectory(job, found)).orElseGet(() -> fromHub(job));
+    BaseImport base = bases.apply(job);
     return job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
   }
 
