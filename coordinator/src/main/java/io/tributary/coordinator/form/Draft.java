@@ -1,0 +1,66 @@
+package io.tributary.coordinator.form;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.config.UserErrorException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A job that is being written, and what the job reader says of it.
+ *
+ * @param fetches the base model that must come from the hub before the job can be submitted
+ */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record Draft(String yaml, @Nullable String fetches, List<Problem> problems) {
+  /** How messages call a draft. */
+  public static final String SOURCE = "the job";
+
+  /** What is wrong, and the key of the form's field if it is about one. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Problem(@Nullable String field, String message) {}
+
+  /** Checks a job as it was typed or pasted; {@code taken} has the names of earlier jobs. */
+  public static Draft ofYaml(String yaml, Set<String> taken) {
+    try {
+      return new Draft(yaml, DraftReader.read(yaml, taken, DraftReader.Origin.ANY_YAML), List.of());
+    } catch (UserErrorException e) {
+      return new Draft(yaml, null, List.of(new Problem(null, String.valueOf(e.getMessage()))));
+    }
+  }
+
+  /** Writes and checks the job of a template's values. */
+  public static Draft ofForm(String template, JsonNode values, Set<String> taken) {
+    List<Field> fields =
+        Template.named(template).fields().stream()
+            .filter(field -> field.isUsedWith(values))
+            .toList();
+    List<Problem> problems = new ArrayList<>();
+    Map<Field, String> stated = new LinkedHashMap<>();
+    Map<Field, String> completed = new LinkedHashMap<>();
+    for (Field field : fields) {
+      try {
+        String value = FormYaml.value(field, values.path(field.key()));
+        stated.put(field, value);
+        completed.put(field, value);
+      } catch (UserErrorException e) {
+        problems.add(new Problem(field.key(), String.valueOf(e.getMessage())));
+        completed.put(field, FormYaml.placeholder(field));
+      }
+    }
+    stated.values().removeIf(String::isEmpty);
+    completed.values().removeIf(String::isEmpty);
+    FormYaml whole = new FormYaml(completed);
+    String fetches = null;
+    try {
+      fetches = DraftReader.read(whole.text(), taken, DraftReader.Origin.FORM);
+    } catch (UserErrorException e) {
+      problems.add(FieldBlame.of(String.valueOf(e.getMessage()), fields, whole));
+    }
+    return new Draft(new FormYaml(stated).text(), fetches, problems);
+  }
+}

@@ -1,0 +1,67 @@
+package io.tributary.coordinator.form;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Finds the field that an error of the job reader is about, and puts labels in place of keys. */
+final class FieldBlame {
+  private static final Pattern PLACE = Pattern.compile("^" + Draft.SOURCE + "(?: line (\\d+))?: ");
+  private static final Pattern KEY = Pattern.compile("[a-z]+(\\.[a-z-]+)+|^(name|rounds)\\b");
+
+  /** Keys that no form has, each with the key that it follows from. */
+  private static final Map<String, String> DERIVED =
+      Map.of("round.quorum", "round.cohort", "data.classes", "data.entities");
+
+  private FieldBlame() {}
+
+  static Draft.Problem of(String error, List<Field> fields, FormYaml yaml) {
+    String first = error.lines().findFirst().orElse(""); // the others quote the YAML
+    String message = PLACE.matcher(first).replaceFirst("");
+    Optional<Field> blamed =
+        KEY.matcher(message)
+            .results()
+            .flatMap(key -> named(key.group(), fields).stream())
+            .findFirst()
+            .or(
+                () ->
+                    fields.stream()
+                        .filter(
+                            field ->
+                                field.type() == Field.Type.COLUMNS
+                                    && message.startsWith("analysis names the column"))
+                        .findFirst())
+            .or(
+                () ->
+                    PLACE
+                        .matcher(first)
+                        .results()
+                        .findFirst()
+                        .map(place -> place.group(1))
+                        .map(line -> yaml.fieldAt(Integer.parseInt(line)))
+                        .map(
+                            field ->
+                                message.startsWith("column ") ? levelsOf(field, fields) : field));
+    return new Draft.Problem(
+        blamed.map(Field::key).orElse(null),
+        KEY.matcher(message)
+            .replaceAll(
+                key ->
+                    named(key.group(), fields)
+                        .map(field -> "“" + field.label() + "”")
+                        .orElse(key.group())));
+  }
+
+  private static Optional<Field> named(String key, List<Field> fields) {
+    return Stream.of(key, key + ".values", DERIVED.getOrDefault(key, key))
+        .flatMap(wanted -> fields.stream().filter(field -> field.key().equals(wanted)))
+        .findFirst();
+  }
+
+  /** The reader points at a column's first line, also when its levels are wrong. */
+  private static Field levelsOf(Field column, List<Field> fields) {
+    return named(column.key().replace(".name", ".values"), fields).orElse(column);
+  }
+}

@@ -1,0 +1,59 @@
+package io.tributary.coordinator.form;
+
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+
+/** The form for one kind of job. All stand in templates.yaml. */
+public record Template(String id, String title, String about, List<Field> fields) {
+  private static final String FILE = "templates.yaml";
+  private static final String COHORT = "round.cohort";
+
+  /** Read on first use. */
+  private static final class Known {
+    static final List<Template> ALL = read();
+  }
+
+  private static List<Template> read() {
+    try (InputStream in = Template.class.getResourceAsStream(FILE)) {
+      return List.of(ConfigReader.readYamlText(in.readAllBytes(), Template[].class, FILE));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** All of them, set for a federation of so many sites. */
+  public static List<Template> all(int sites) {
+    return Known.ALL.stream().map(template -> template.withCohort(sites)).toList();
+  }
+
+  static Template named(String id) {
+    return Known.ALL.stream()
+        .filter(template -> template.id.equals(id))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                UserErrorException.usage(
+                    "the template is '%s' but must be one of %s"
+                        .formatted(OneLine.of(id), Known.ALL.stream().map(Template::id).toList())));
+  }
+
+  private Template withCohort(int sites) {
+    return new Template(
+        id,
+        title,
+        about,
+        fields.stream()
+            .map(
+                field ->
+                    field.key().equals(COHORT)
+                        ? Kinds.with(field, "value", String.valueOf(sites))
+                        : field)
+            .toList());
+  }
+}

@@ -1,0 +1,115 @@
+# The forms of the page "New job". A field's key is the job's key; Field.java explains the rest.
+- id: classifier
+  title: Fine-tune a classifier
+  about: Teach a pretrained model to label texts, or to find entities in them.
+  fields:
+    - &name {key: name, label: Job name, type: text, hint: 'Such as heart-study.'}
+    - &sites {key: round.cohort, label: Number of sites, type: number, value: 2, hint: The job waits until so many are connected.}
+    - key: model.from
+      label: Base model
+      type: text
+      value: sentence-transformers/all-MiniLM-L6-v2
+      hint: Its name on the Hugging Face hub. The coordinator fetches it, and sends it to the sites.
+    - key: objective
+      label: Task
+      type: choice
+      value: classification
+      choices:
+        - {value: classification, label: One class for each text}
+        - {value: multi-label, label: Several labels for each text}
+        - {value: token-classification, label: Named entities}
+    - {key: data.classes, label: Classes, type: list, hint: 'As in the sites’ data, with commas: routine, urgent', when: {objective: [classification, multi-label]}}
+    - {key: data.entities, label: Entity types, type: list, hint: 'With commas: DRUG, DOSE', when: {objective: [token-classification]}}
+    - &rounds {key: rounds, label: Rounds, type: number, value: 10, hint: How often the sites’ updates are averaged.}
+    - &tuning
+      key: model.tuning.kind
+      label: What is trained
+      type: choice
+      value: lora
+      choices:
+        - {value: lora, label: A LoRA adapter}
+        - {value: full, label: The whole model}
+    - &steps {key: local.steps, label: Steps per round, type: number, value: 10, advanced: true}
+    - &rate {key: local.learning-rate, label: Learning rate, type: number, optional: true, advanced: true, hint: The default suits the task.}
+    - &context {key: model.context-length, label: Context length, type: number, optional: true, advanced: true, hint: In tokens. Longer texts are cut off.}
+    - &protect
+      key: privacy.protect
+      label: Differential privacy
+      type: choice
+      optional: true
+      advanced: true
+      choices:
+        - {value: '', label: None}
+        - {value: record, label: DP-SGD}
+    - &epsilon {key: privacy.epsilon, label: Epsilon, type: number, value: 8, advanced: true, hint: 'Smaller protects better, and costs accuracy.', when: {privacy.protect: [record]}}
+    - &delta {key: privacy.delta, label: Delta, type: number, value: '0.000001', advanced: true, hint: Below 1 / the records of the largest site., when: {privacy.protect: [record]}}
+    - &masked {key: privacy.masked, label: Secure aggregation, type: flag, optional: true, advanced: true, hint: The coordinator sees only the sum over all sites. It needs three or more.}
+
+- id: chat
+  title: Fine-tune a chat model
+  about: Teach a language model from the sites’ conversations or texts.
+  fields:
+    - *name
+    - *sites
+    - key: model.from
+      label: Base model
+      type: text
+      value: HuggingFaceTB/SmolLM2-135M-Instruct
+      hint: Its name on the Hugging Face hub. The coordinator fetches it, and sends it to the sites.
+    - *rounds
+    - *tuning
+    - *steps
+    - *rate
+    - *context
+    - *protect
+    - *epsilon
+    - *delta
+    - *masked
+
+- id: regression
+  title: Regression
+  about: Odds ratios, coefficients or rate ratios, as from the pooled rows.
+  fields:
+    - *name
+    - *sites
+    - key: analysis.method
+      label: Method
+      type: choice
+      value: logistic
+      choices:
+        - {value: logistic, label: 'Logistic: yes or no'}
+        - {value: linear, label: 'Linear: a measurement'}
+        - {value: poisson, label: 'Poisson: a count'}
+    - {key: analysis.outcome.name, label: Outcome column, type: text}
+    - {key: analysis.outcome.values, label: Outcome values, type: list, value: '0, 1', hint: 'Two, the event last: healthy, ill', when: {analysis.method: [logistic]}}
+    - {key: analysis.exposure, label: Exposure column, type: text, optional: true, hint: Such as person-years., when: {analysis.method: [poisson]}}
+    - {key: analysis.covariates, label: Covariates, type: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes'}
+    - &confidence {key: analysis.confidence, label: Confidence level, type: number, optional: true, advanced: true, hint: 'Default: 0.95'}
+    - &members {key: analysis.sites, label: Only these sites, type: list, optional: true, advanced: true, hint: 'Their names with commas, if not all take part.'}
+    - {key: analysis.site-effects, label: Adjust for the site, type: flag, optional: true, advanced: true}
+    - *masked
+
+- id: survival
+  title: Survival
+  about: Hazard ratios by Cox regression, or Kaplan–Meier curves.
+  fields:
+    - *name
+    - *sites
+    - key: analysis.method
+      label: Method
+      type: choice
+      value: cox
+      choices:
+        - {value: cox, label: Cox regression}
+        - {value: kaplan-meier, label: Kaplan–Meier curves}
+    - {key: analysis.time, label: Time column, type: text, hint: The length of follow-up.}
+    - {key: analysis.event.name, label: Event column, type: text}
+    - {key: analysis.event.values, label: Event values, type: list, value: '0, 1', hint: 'Censored first, then the event.'}
+    - {key: analysis.covariates, label: Covariates, type: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes', when: {analysis.method: [cox]}}
+    - {key: analysis.grid.step, label: Interval, type: number, value: 30, hint: In the unit of the time column., when: &curves {analysis.method: [kaplan-meier]}}
+    - {key: analysis.grid.end, label: End of follow-up, type: number, value: 1800, hint: Later times are censored., when: *curves}
+    - {key: analysis.group.name, label: Group column, type: text, optional: true, hint: For a curve of each group., when: *curves}
+    - {key: analysis.group.values, label: Groups, type: list, optional: true, hint: 'With commas: placebo, treated', when: *curves}
+    - *confidence
+    - *members
+    - *masked

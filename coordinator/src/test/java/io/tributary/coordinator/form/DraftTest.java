@@ -1,0 +1,159 @@
+package io.tributary.coordinator.form;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.store.Json;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DraftTest {
+  private static final Map<String, Object> TYPED =
+      Map.of(
+          "name",
+          "study",
+          "data.classes",
+          "no, yes",
+          "data.entities",
+          "DRUG",
+          "analysis.outcome.name",
+          "ill",
+          "analysis.time",
+          "days",
+          "analysis.event.name",
+          "died",
+          "analysis.covariates",
+          List.of(
+              Map.of("name", "age"),
+              Map.of("name", "smoker", "levels", "no, yes,"),
+              Map.of("name", " ")));
+
+  private static Draft draft(String template, Map<String, ?> changes) {
+    Map<String, Object> values = new HashMap<>();
+    Template.named(template).fields().forEach(field -> values.put(field.key(), field.value()));
+    values.putAll(TYPED);
+    values.putAll(changes);
+    return Draft.ofForm(template, Json.MAPPER.valueToTree(values), Set.of("earlier"));
+  }
+
+  @Test
+  void everyChoiceOfEveryTemplateMakesAJob() {
+    for (Template template : Template.all(2)) {
+      for (Field field : template.fields()) {
+        for (Field.Choice choice : field.choices()) {
+          Draft draft = draft(template.id(), Map.of(field.key(), choice.value()));
+          assertThat(draft.problems()).as(draft.yaml()).isEmpty();
+          assertThat(Draft.ofYaml(draft.yaml(), Set.of())).isEqualTo(draft);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aRegressionIsTheJobThatOneWouldWrite() {
+    assertThat(JobSpec.fromYaml(draft("regression", Map.of("analysis.confidence", " .9")).yaml()))
+        .isEqualTo(
+            JobSpec.fromYaml(
+"""
+name: study
+round: {cohort: 2}
+analysis: {method: logistic, outcome: ill, confidence: 0.9, covariates: [age, {name: smoker, values: [no, yes]}]}
+"""));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+"""
+classifier | name                    | My Study      | “Job name”
+classifier | name                    | earlier       | earlier job
+classifier | rounds                  | 1.5           | whole number
+classifier | rounds                  | -1            | “Rounds”
+classifier | round.cohort            | 0             | “Number of sites”
+classifier | data.classes            | one           | “Classes”
+classifier | data.classes            | a, a          | twice
+classifier | local.learning-rate     | 0,01          | must be a number
+classifier | local.learning-rate     | 11            | “Learning rate”
+classifier | model.tuning.kind       | custom        | one of
+chat       | model.context-length    | 0             | “Context length”
+chat       | model.from              | /srv/model    | no path
+chat       | model.from              | ../model      | no path
+chat       | model.from              | @arguments    | no path
+chat       | model.from              | --help        | no path
+regression | name                    | earlier       | earlier job
+regression | analysis.outcome.values | a, b, c       | two
+regression | analysis.outcome.values | a, a          | twice
+regression | analysis.confidence     | 95            | “Confidence level”
+survival   | analysis.time           | ''            | missing
+""")
+  void anErrorStandsAtItsField(String template, String key, String typed, String says) {
+    assertThat(draft(template, Map.of(key, typed)).problems())
+        .singleElement()
+        .satisfies(
+            problem -> {
+              assertThat(problem.field()).as(problem.message()).isEqualTo(key);
+              assertThat(problem.message()).contains(says);
+            });
+  }
+
+  @Test
+  void aFieldIsCheckedWhileOthersAreStillEmpty() {
+    Draft draft = draft("classifier", Map.of("name", "", "data.classes", "", "local.steps", "0"));
+    assertThat(draft.problems())
+        .extracting(Draft.Problem::field)
+        .containsExactly("name", "data.classes", "local.steps");
+    assertThat(draft.yaml()).doesNotContain("name", "classes");
+  }
+
+  @Test
+  void whatOnlyTheRealModelCanJudgeIsLeftToIt() {
+    String job =
+        "{name: a, rounds: 1, objective: classification, model: {from: a/b, personal: [pooler*]}}";
+    assertThat(Draft.ofYaml(job, Set.of()).fetches()).isEqualTo("a/b");
+    assertThat(Draft.ofYaml(job.replace("rounds", "runds"), Set.of()).problems().get(0).message())
+        .contains("did you mean rounds");
+  }
+
+  @Provide
+  Arbitrary<String> awkward() {
+    return Arbitraries.of(
+            "'", "\"", ": ", " #", "}", "]", "&a", "*a", "!!", "null", "~", "no", "01", "1e3",
+            ".inf", "\\", "é", "- ", "|", "%s", "$1", "<b>")
+        .list()
+        .ofMinSize(1)
+        .ofMaxSize(3)
+        .map(parts -> String.join("", parts).strip());
+  }
+
+  @Property(seed = "62", tries = 150)
+  void whatIsTypedArrivesAsThatText(@ForAll("awkward") String text) {
+    AnalysisRules read =
+        JobSpec.fromYaml(
+                draft(
+                        "survival",
+                        Map.of("analysis.time", text, "analysis.event.values", "alive," + text))
+                    .yaml())
+            .analysis();
+    assertThat(read.time()).isEqualTo(text);
+    assertThat(read.event().values()).containsExactly("alive", text);
+  }
+
+  @Test
+  void aLineBreakAddsNoKey() {
+    Draft draft = draft("chat", Map.of("name", "a\nseed: 1"));
+    assertThat(draft.problems()).extracting(Draft.Problem::field).containsExactly("name");
+    assertThat(draft.yaml()).doesNotContain("seed");
+  }
+}
