@@ -7,21 +7,21 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A tiny random decoder with an end token, and data that it can learn. */
-final class TinyAssistant {
+public final class TinyAssistant {
   private TinyAssistant() {}
 
   /**
    * Writes a checkpoint of the type {@code llama}, or of {@code mistral}, which has the same
    * tensors but is no native family.
    */
-  static void write(String type, Path directory) throws IOException {
+  public static void write(String type, Path directory) throws IOException {
     Path checkpoint = TinyChatModel.write(directory.resolve(type), TinyChatModel.TEMPLATE);
     Path config = checkpoint.resolve("config.json");
     Files.writeString(config, Files.readString(config).replace("\"llama\"", "\"" + type + "\""));
   }
 
   /** So many conversations of two turns each, as JSON Lines. */
-  static String conversations(int count) {
+  public static String conversations(int count) {
     String turn =
         "{\"role\": \"user\", \"content\": \"%1$d?\"}, {\"role\": \"assistant\", \"content\": \"aaa\"}";
     return IntStream.range(0, count)

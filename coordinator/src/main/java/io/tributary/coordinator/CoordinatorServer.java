@@ -31,6 +31,7 @@ import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.SpoolEncryption;
+import io.tributary.coordinator.workbench.Workbench;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -49,6 +50,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,6 +82,7 @@ public final class CoordinatorServer implements AutoCloseable {
   private final CoordinatorCore core;
   private final WireServer wire;
   private final PageServer admin;
+  private final Workbench workbench;
   private volatile boolean serving;
   private boolean closed; // guarded by this
 
@@ -167,6 +170,15 @@ public final class CoordinatorServer implements AutoCloseable {
                       home.path(),
                       config.tls().authority(),
                       new CertifiedPeople(home.path(), own.root(), desk::isRevoked, clock))));
+      workbench =
+          part(
+              new Workbench(
+                  new ServedFederation(core.jobs(), core.sites(), this::port),
+                  home.path(),
+                  config.tls().authority(),
+                  config.tls().rootFile(),
+                  clock));
+      api.add(workbench.routes());
       admin = part(PageServer.start(home.path(), config.admin().port(), https, api));
       wire =
           part(
@@ -295,6 +307,17 @@ public final class CoordinatorServer implements AutoCloseable {
   private <T extends AutoCloseable> T part(T part) {
     parts.push(part);
     return part;
+  }
+
+  /**
+   * Lets the page fetch, export and try models, each time in a new process. The command line calls
+   * this.
+   *
+   * @param worker starts such a process; its protocol is internal
+   * @param withTextEngines whether that can run models of texts
+   */
+  public void delegateTo(Supplier<ProcessBuilder> worker, boolean withTextEngines) {
+    workbench.delegateTo(worker, withTextEngines);
   }
 
   /** Returns the port that sites connect to. */

@@ -55,7 +55,17 @@ public final class JobSheet {
     return new Sheet(
         List.of(
             new Sheet.Head(
-                "Coordinator", Cell.of("No job was submitted yet."), List.of("submit"), Map.of()),
+                "Coordinator",
+                Cell.of("No job was submitted yet."),
+                List.of("invite", "submit"),
+                Map.of()),
+            new Sheet.Prose(
+                "How a study goes",
+                Look.PLAIN,
+                List.of(
+                    "1. Invite each site. It joins with one command, and its data stays there.",
+                    "2. Start a job: fine-tune a model, fit a regression, or analyse survival.",
+                    "3. Watch it here. Then try the model, and download it with the report.")),
             LiveTables.sites(List.of(), words, Map.of(), Look.PLAIN, "idle")));
   }
 
@@ -74,8 +84,8 @@ public final class JobSheet {
     boolean running = view.state().equals("running");
     List<String> verbs =
         Set.of("running", "queued", "paused").contains(view.state())
-            ? List.of(view.state().equals("paused") ? "resume" : "pause", "stop", "clone", "submit")
-            : List.of("clone", "submit");
+            ? List.of(view.state().equals("paused") ? "resume" : "pause", "stop", "clone")
+            : List.of("clone");
     Map<String, Cell> facts =
         facts(
             "ends in",
@@ -95,6 +105,7 @@ public final class JobSheet {
                         view.state(), running ? status.round() : view.round(), view.reason()),
                     verbs,
                     facts)));
+    JobWaits.of(job.round().cohort(), view, status, all, words).ifPresent(sections::add);
     sections.addAll(conclusion(view));
     sections.addAll(drawn);
     boolean othersRun =

@@ -12,6 +12,7 @@ import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.Latest;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.PageLink;
+import io.tributary.cli.worker.PageWorker;
 import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -121,6 +122,7 @@ final class CoordinatorCommand extends Noun {
               spelled,
               Clock.systemUTC(),
               server -> {
+                PageWorker.serve(server);
                 PageLink.tell(out(), server.home(), open);
                 LiveLine.show(line(server, spelled));
               });

@@ -19,7 +19,7 @@ export class Activity {
     if (this.#busy) return;
     this.#busy = true;
     const origin = document.activeElement;
-    say(this.#error, '');
+    this.clearError();
     this.show('');
     try {
       this.show(await action() ?? '');
@@ -30,6 +30,10 @@ export class Activity {
       this.#cancel.hidden = true;
       this.#busy = false;
     }
+  }
+
+  clearError() {
+    say(this.#error, '');
   }
 
   /** @param {string} text with a bar if it ends in "3 of 90 MB" */

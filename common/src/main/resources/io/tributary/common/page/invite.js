@@ -53,9 +53,10 @@ async function mayReplace(site) {
  * @param {{line: string, expiry: string, local: boolean}} invitation
  */
 function message(site, {line, expiry, local}) {
-  const text = el('textarea', {id: 'invitation', class: 'code', rows: 12, readonly: true},
+  const text = el('textarea', {id: 'invitation', class: 'code', rows: 14, readonly: true},
     `Please join our study as the site ${site}. Install Tributary on the machine that has your data, `
     + `and run this with your file or folder in place of DATA:\n\ntributary client join "${line}" --data DATA\n\n`
+    + 'For a table of labelled texts, add --text COLUMN --label COLUMN. '
     + `It works once, until ${new Date(expiry).toUTCString()}.`);
   const copied = el('span', {role: 'status'});
 

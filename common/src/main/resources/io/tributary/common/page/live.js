@@ -1,6 +1,7 @@
 // Shows the sections that the server streams. Html.java has escaped their texts.
 import {ask} from './api.js';
 import {$} from './dom.js';
+import {showJobTabs} from './job-tabs.js';
 import {fill, keepingFocus, morph} from './morph.js';
 
 const SILENT_MILLIS = 6000;
@@ -56,4 +57,5 @@ function show([head, ...sections]) {
   wanted.forEach((section, i) => {
     if (sheet.children[i] !== section) sheet.insertBefore(section, sheet.children[i] ?? null);
   });
+  showJobTabs();
 }

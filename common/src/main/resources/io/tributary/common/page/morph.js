@@ -27,7 +27,10 @@ export function morph(old, fresh) {
  */
 export function fill(parent, nodes) {
   const there = children(parent);
-  nodes.forEach((node, i) => there[i] ? morph(there[i], node) : parent.append(node));
+  nodes.forEach((node, i) => {
+    if (there[i]) morph(there[i], node);
+    else parent.append(node);
+  });
   for (const node of there.slice(nodes.length)) node.remove();
 }
 

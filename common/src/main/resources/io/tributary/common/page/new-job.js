@@ -34,10 +34,14 @@ function build(place, templates) {
   const activity = new Activity();
   const answers = el('div', {'aria-live': 'polite'});
 
-  /** The job as the coordinator takes it, or null if the draft is wrong. */
+  /** The job as the coordinator takes it, or nothing if the draft is wrong. */
   async function resolved() {
+    typed = true; // the view must outlast a look at another
     const draft = await editor.valid();
-    return draft && (draft.fetches ? (await activity.task('v1/drafts/resolve', draft.yaml)).result : draft.yaml);
+    if (!draft?.fetches) return draft?.yaml;
+    const {result} = await activity.task('v1/drafts/resolve', draft.yaml);
+    if ((await editor.valid())?.yaml !== draft.yaml) throw new Error('You changed the job meanwhile, so nothing was sent. Press the button again.');
+    return result;
   }
 
   async function start() {
@@ -68,6 +72,7 @@ function build(place, templates) {
   place.replaceChildren(...editor.sections);
   place.oninput = () => {
     typed = true;
+    activity.clearError();
     answers.replaceChildren();
   };
 }

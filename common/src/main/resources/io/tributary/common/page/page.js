@@ -65,6 +65,7 @@ async function follow(wish, signal) {
 }
 
 $('#view-jobs').addEventListener('click', ({target}) => {
+  if (target instanceof HTMLAnchorElement) scrollTo(0, 0); // to another job
   if (!(target instanceof HTMLElement) || !target.dataset.verb) return;
   say($('#problem'), '');
   act(target.dataset.verb, target.dataset.job ?? '').catch(complain);

@@ -57,7 +57,7 @@ async function refresh() {
     .map(each => row(each, present.find(({site}) => site === each.site)));
   const list = $('#enrolments');
   keepingFocus(list, () => fill(list, [rows.length > 0
-    ? table(['site', 'state', 'valid until', 'action'], rows)
+    ? table(['site', 'state', 'action'], rows)
     : el('p', {}, 'No site yet. Invite each hospital, lab or office that has data. Its data stays there.')]));
 }
 
@@ -72,8 +72,8 @@ function row({site, state, until}, presence) {
   const open = until && state !== 'revoked';
   return [
     site,
-    el('span', {class: MOODS[shown] ?? 'bad'}, shown),
-    open ? localTime(until) : '',
+    el('div', {class: MOODS[shown] ?? 'bad'}, shown,
+      el('div', {class: 'hint'}, open ? `${state === 'invited' ? 'until' : 'certificate until'} ${localTime(until)}` : '')),
     open && may('POST /v1/sites/NAME/revoke')
       ? el('button', {class: 'danger', 'data-revoke': site, 'aria-label': 'Revoke ' + site}, 'Revoke')
       : '',

@@ -1,0 +1,156 @@
+package io.tributary.coordinator.workbench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.access.Role;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.page.PageServer.Answer;
+import io.tributary.common.page.Route;
+import io.tributary.coordinator.form.Draft;
+import io.tributary.coordinator.form.Template;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * The routes behind the page's forms. Whatever needs a hub, an engine or much memory is a task of a
+ * worker process, so the coordinator stays small and outlives its failure.
+ *
+ * <pre>
+ * browser ──POST──► route ──{@link Order}──► {@link Tasks} ──► {@link WorkerProcess}
+ *    └──────GET /v1/tasks/ID: progress, then the result or a file
+ * </pre>
+ */
+public final class Workbench implements AutoCloseable {
+  private static final int USUAL_SITES = 2;
+
+  private final Federation federation;
+  private final Path home;
+  private final Path root;
+  private final Enrolments enrolments;
+  private final Tasks tasks;
+  private volatile boolean readsTexts;
+
+  /** Of a coordinator with this home, this directory of certificates, and this root certificate. */
+  public Workbench(Federation federation, Path home, Path authority, Path root, Clock clock)
+      throws IOException {
+    this.federation = federation;
+    this.home = home;
+    this.root = root;
+    this.enrolments = new Enrolments(authority, federation::port, clock);
+    this.tasks = new Tasks(home.resolve("page-tasks"));
+  }
+
+  /** Names how a worker is started, and whether it has the engines for texts. */
+  public void delegateTo(Supplier<ProcessBuilder> worker, boolean withTextEngines) {
+    readsTexts = withTextEngines;
+    tasks.workBy(new WorkerProcess(worker));
+  }
+
+  /** All that it answers. */
+  public List<Route> routes() {
+    List<Route> routes = new ArrayList<>(enrolments.routes());
+    routes.addAll(tasks.routes());
+    routes.add(
+        Route.look("/v1/templates", call -> Answer.of(200, Template.all(sites())), Role.OPERATOR));
+    routes.add(Route.query("/v1/drafts", this::check, Role.OPERATOR));
+    routes.add(Route.action("/v1/drafts/resolve", this::resolve, Role.OPERATOR));
+    routes.add(
+        Route.look(
+            "/v1/jobs/NAME/outputs",
+            call -> Answer.of(200, outputs(federation.job(call.name()))),
+            Role.OPERATOR,
+            Role.AUDITOR));
+    routes.add(
+        Route.action("/v1/jobs/NAME/try", this::tryModel, Role.OPERATOR).withPrivateReasons());
+    for (Product product : Product.values()) {
+      routes.add(
+          Route.action(
+              "/v1/jobs/NAME/export/" + product, call -> export(call, product), product.roles()));
+    }
+    return routes;
+  }
+
+  /** As the command line counts them for a job without a cohort. */
+  private int sites() {
+    int connected = federation.connectedSites();
+    int known = connected >= USUAL_SITES ? connected : enrolments.expected();
+    return known == 0 ? USUAL_SITES : known;
+  }
+
+  private Outputs outputs(Federation.Job job) {
+    return tasks.hasWorker()
+        ? Outputs.of(job, readsTexts)
+        : new Outputs(List.of(), null, "Nothing here: " + Tasks.NO_WORKER + ".");
+  }
+
+  private Answer check(Route.Call call) throws IOException {
+    JsonNode asked = json(call);
+    Set<String> taken = federation.jobNames();
+    return Answer.of(
+        200,
+        asked.has("yaml")
+            ? Draft.ofYaml(asked.path("yaml").asText(), taken)
+            : Draft.ofForm(asked.path("template").asText(), asked.path("values"), taken));
+  }
+
+  private Answer resolve(Route.Call call) throws IOException {
+    Draft draft =
+        Draft.ofYaml(
+            new String(call.body().readAllBytes(), StandardCharsets.UTF_8), federation.jobNames());
+    if (!draft.problems().isEmpty()) {
+      throw UserErrorException.usage(draft.problems().get(0).message());
+    }
+    return tasks.start(
+        call.visitor(), "resolve", new Order.Resolve(draft.yaml(), sites(), home.toString()));
+  }
+
+  private Answer export(Route.Call call, Product product) {
+    Federation.Job job = federation.job(call.name());
+    Outputs.Offer offer =
+        Outputs.of(job, readsTexts).downloads().stream()
+            .filter(each -> each.id() == product)
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    UserErrorException.refused(
+                        "job %s is %s and has no %s to download"
+                            .formatted(call.name(), job.state(), product)));
+    return tasks.start(
+        call.visitor(),
+        call.name() + "-" + product,
+        product.isReport()
+            ? new Order.Report(
+                call.name(), home.toString(), root.toString(), product == Product.TABLES)
+            : new Order.Export(
+                call.name() + "-" + product, Objects.requireNonNull(job.models()), offer.format()));
+  }
+
+  private Answer tryModel(Route.Call call) throws IOException {
+    Federation.Job job = federation.job(call.name());
+    Trial trial = Outputs.of(job, readsTexts).trial();
+    if (trial == null) {
+      throw UserErrorException.refused(
+          "job %s is %s and has no model to try now".formatted(call.name(), job.state()));
+    }
+    return tasks.start(
+        call.visitor(),
+        call.name() + "-try",
+        trial.order(Objects.requireNonNull(job.models()), json(call)));
+  }
+
+  private static JsonNode json(Route.Call call) throws IOException {
+    return ConfigReader.readJson(call.body().readAllBytes(), JsonNode.class, "the request");
+  }
+
+  @Override
+  public void close() {
+    tasks.close();
+  }
+}
