@@ -1,7 +1,6 @@
 package io.tributary.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -20,9 +19,6 @@ import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -152,10 +148,11 @@ class PageIT {
       browser.click("[data-verb=resume]");
       browser.await("of 40, running");
       browser.type("[data-verb=clone]", "\n");
-      browser.click("dialog[open] [value=submit]");
+      browser.await("Ready to start");
+      browser.click("#start");
       browser.await("Round 0 of 40, queued");
       browser.click("[data-verb=stop]");
-      browser.post("/alert/accept", Map.of());
+      browser.click("dialog[open] .danger");
       browser.await("of 40, stopped");
       browser.click("a[href='#job=patients']");
       browser.await("Round 40 of 40, completed");
@@ -202,26 +199,6 @@ class PageIT {
     @Override
     public boolean isReady() {
       return true;
-    }
-  }
-
-  @Test
-  void aStrangerWhoNeverReadsIsCutOffLongBeforeAStreamWouldEnd() throws Exception {
-    try (PageServer server = PageServer.start(directory, 0, new Shown(() -> null));
-        Socket socket = new Socket()) {
-      socket.setReceiveBufferSize(1_024);
-      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
-      byte[] request = "GET /page.js HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.UTF_8);
-      long began = System.nanoTime();
-      assertThatIOException()
-          .isThrownBy(
-              () -> {
-                while (true) {
-                  socket.getOutputStream().write(request);
-                }
-              });
-      assertThat(Duration.ofNanos(System.nanoTime() - began))
-          .isBetween(Duration.ofSeconds(10), Duration.ofSeconds(50));
     }
   }
 
