@@ -173,10 +173,12 @@ public final class CoordinatorServer implements AutoCloseable {
       workbench =
           part(
               new Workbench(
-                  new ServedFederation(core.jobs(), core.sites(), this::port),
+                  new ServedFederation(
+                      core.jobs(), core.sites(), () -> serving ? port() : config.listen().port()),
                   home.path(),
                   config.tls().authority(),
                   config.tls().rootFile(),
+                  audit,
                   clock));
       api.add(workbench.routes());
       admin = part(PageServer.start(home.path(), config.admin().port(), https, api));

@@ -23,8 +23,11 @@ import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
 
 /** Does one order of the coordinator, as {@link WorkerProcess} describes, and ends. */
 public final class PageWorker {
@@ -112,6 +115,12 @@ public final class PageWorker {
       why = String.valueOf(e.getMessage());
     } catch (IOException e) {
       why = "the coordinator's disk failed (" + OneLine.of(e) + "): make room in its home";
+    } catch (RuntimeException e) {
+      // Without its message: that may quote a tried text.
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      LoggerFactory.getLogger(PageWorker.class)
+          .error("{} at {}", cause.getClass(), List.of(cause.getStackTrace()));
+      why = "this is a defect: please report it with the coordinator's log";
     } catch (OutOfMemoryError e) {
       why = "the coordinator's machine has too little memory for this model: use a larger machine";
     } catch (LinkageError e) {

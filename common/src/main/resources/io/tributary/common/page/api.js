@@ -60,8 +60,7 @@ export async function signIn(secret) {
 }
 
 export async function signOut() {
-  await post('v1/sign-out').catch(reason); // forgotten here even if the server is away
-  forget('');
+  forget(await post('v1/sign-out').then(() => '', () => 'Signed out in this browser, but the server could not be told.'));
 }
 
 /** @param {string} why */
@@ -75,3 +74,8 @@ function changeVisitor(why) {
   visitor = null;
   dispatchEvent(new CustomEvent('visitor', {detail: why}));
 }
+
+// Another tab has signed in or out.
+addEventListener('storage', ({key}) => {
+  if (key === KEY) changeVisitor('');
+});

@@ -42,10 +42,11 @@ export class JobEditor {
     this.#changed();
   }
 
-  /** @param {string} yaml */
+  /** Shows a job that no form has written. @param {string} yaml */
   edit(yaml) {
     this.#yaml.value = yaml;
     this.#setEdited(true);
+    this.#hideForm(true);
   }
 
   /** The draft if it is right. Else the focus goes to what is wrong. */
@@ -72,7 +73,14 @@ export class JobEditor {
   async #discard() {
     if (!await confirmed('Go back to the form?', 'Your changes to the YAML are lost.', 'Discard the changes')) return;
     this.#setEdited(false);
+    this.#hideForm(false);
     this.#form.controls[0].focus();
+  }
+
+  /** @param {boolean} hidden */
+  #hideForm(hidden) {
+    this.#choice.hidden = hidden;
+    this.#fields.hidden = hidden;
   }
 
   /** @param {boolean} edited */

@@ -1,5 +1,5 @@
 // What the buttons of a sheet do.
-import {call, jobPath, may, post} from './api.js';
+import {jobPath, may, post} from './api.js';
 import {confirmed} from './confirm.js';
 
 const ROUTES = {
@@ -18,7 +18,7 @@ export const allowed = () => Object.entries(ROUTES).filter(([, route]) => may(ro
  */
 export async function act(verb, job) {
   if (verb === 'review') {
-    await (await import('./review.js')).review(job, call);
+    await (await import('./review.js')).review(job);
   } else if (verb === 'invite') {
     location.hash = 'sites';
   } else if (verb === 'submit') {

@@ -138,7 +138,9 @@ final class Enrolments {
 
   private Answer revoke(Route.Call call) {
     SiteName site = new SiteName(call.name());
-    if (sites().stream().noneMatch(known -> known.site().equals(site.value()))) {
+    if (sites().stream()
+        .noneMatch(
+            known -> known.site().equals(site.value()) && !known.state().equals("damaged"))) {
       throw UserErrorException.refused(
           "nothing was revoked: no site " + site + " has joined or is invited");
     }

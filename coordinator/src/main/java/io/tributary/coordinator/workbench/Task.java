@@ -54,8 +54,8 @@ final class Task {
     return view;
   }
 
-  boolean isOf(String visitor) {
-    return owner.equals(visitor);
+  String owner() {
+    return owner;
   }
 
   boolean isWorking() {

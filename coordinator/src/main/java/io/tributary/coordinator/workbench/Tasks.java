@@ -9,6 +9,9 @@ import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.ScratchDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +32,9 @@ import org.jspecify.annotations.Nullable;
 final class Tasks implements AutoCloseable {
   static final String NO_WORKER =
       "only a coordinator that `tributary coordinator start` runs can fetch, export and try models";
-  static final int MAX_OPEN = 6;
-  static final int MAX_FILES = 3;
+  private static final int MAX_OPEN = 6;
+  static final int MAX_OPEN_EACH = 3;
+  private static final int MAX_FILES = 3;
   private static final int MAX_ENDED = 16;
   private static final int PROCESSES = 2;
   private static final int KEPT_MINUTES = 10;
@@ -81,9 +85,11 @@ final class Tasks implements AutoCloseable {
     if (chosen == null) {
       throw UserErrorException.refused(NO_WORKER);
     }
-    if (tasks.values().stream().filter(Task::isWorking).count() >= MAX_OPEN) {
+    List<Task> open = tasks.values().stream().filter(Task::isWorking).toList();
+    if (open.size() >= MAX_OPEN || countOf(visitor.who(), open) >= MAX_OPEN_EACH) {
       throw UserErrorException.refused(
-          MAX_OPEN + " tasks are under way, the most there may be: try again when one has ended");
+          "at most %s tasks may be under way, and %s of one person: try again when one has ended"
+              .formatted(MAX_OPEN, MAX_OPEN_EACH));
     }
     String unique = UUID.randomUUID().toString();
     String id = purpose + "." + unique;
@@ -99,7 +105,7 @@ final class Tasks implements AutoCloseable {
 
   synchronized Task find(Visitor visitor, String id) {
     Task task = tasks.get(id);
-    if (task == null || !task.isOf(visitor.who())) {
+    if (task == null || !task.owner().equals(visitor.who())) {
       throw UserErrorException.failed(
           "this task has expired, or the coordinator was restarted: try again");
     }
@@ -121,9 +127,19 @@ final class Tasks implements AutoCloseable {
     CompletableFuture.delayedExecutor(KEPT_MINUTES, TimeUnit.MINUTES).execute(() -> discard(id));
   }
 
+  /** Takes from whoever has most, so that nobody pushes out the result of another. */
   private synchronized void keepNewest(int most, Predicate<Task> counted) {
-    List<Task> all = tasks.values().stream().filter(counted).toList();
-    all.subList(0, Math.max(0, all.size() - most)).forEach(task -> discard(task.view().id()));
+    List<Task> all = new ArrayList<>(tasks.values().stream().filter(counted).toList());
+    while (all.size() > most) {
+      Task oldest =
+          Collections.max(all, Comparator.comparingLong(task -> countOf(task.owner(), all)));
+      all.remove(oldest);
+      discard(oldest.view().id());
+    }
+  }
+
+  private static long countOf(String owner, List<Task> tasks) {
+    return tasks.stream().filter(task -> task.owner().equals(owner)).count();
   }
 
   private synchronized void discard(String id) {

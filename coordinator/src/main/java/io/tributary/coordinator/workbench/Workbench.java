@@ -2,6 +2,7 @@ package io.tributary.coordinator.workbench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.access.Role;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.PageServer.Answer;
@@ -33,16 +34,19 @@ public final class Workbench implements AutoCloseable {
   private final Federation federation;
   private final Path home;
   private final Path root;
+  private final Audit audit;
   private final Enrolments enrolments;
   private final Tasks tasks;
   private volatile boolean readsTexts;
 
   /** Of a coordinator with this home, this directory of certificates, and this root certificate. */
-  public Workbench(Federation federation, Path home, Path authority, Path root, Clock clock)
+  public Workbench(
+      Federation federation, Path home, Path authority, Path root, Audit audit, Clock clock)
       throws IOException {
     this.federation = federation;
     this.home = home;
     this.root = root;
+    this.audit = audit;
     this.enrolments = new Enrolments(authority, federation::port, clock);
     this.tasks = new Tasks(home.resolve("page-tasks"));
   }
@@ -107,6 +111,7 @@ public final class Workbench implements AutoCloseable {
     if (!draft.problems().isEmpty()) {
       throw UserErrorException.usage(draft.problems().get(0).message());
     }
+    audit.require(call.visitor().who(), "fetches", "model", draft.fetches());
     return tasks.start(
         call.visitor(), "resolve", new Order.Resolve(draft.yaml(), sites(), home.toString()));
   }

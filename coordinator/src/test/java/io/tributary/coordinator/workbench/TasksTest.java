@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class TasksTest {
   private static final Visitor ADA = new Visitor("operator ada", Role.OPERATOR, null, null);
+  private static final Visitor BO = new Visitor("auditor bo", Role.AUDITOR, null, null);
   private static final Order ORDER = new Order.Export("a", "models", null);
   @TempDir Path directory;
 
@@ -38,14 +39,12 @@ class TasksTest {
       assertThatThrownBy(() -> start(tasks)).hasMessage(Tasks.NO_WORKER);
       tasks.workBy((order, place, progress) -> new LinkedBlockingQueue<>().take());
       Task first = start(tasks);
-      for (int i = 1; i < Tasks.MAX_OPEN; i++) {
+      for (int i = 1; i < Tasks.MAX_OPEN_EACH; i++) {
         start(tasks);
       }
-      assertThatThrownBy(() -> start(tasks)).hasMessageContaining("the most there may be");
-      assertThatThrownBy(
-              () ->
-                  tasks.find(
-                      new Visitor("auditor bo", Role.AUDITOR, null, null), first.view().id()))
+      assertThatThrownBy(() -> start(tasks)).hasMessageContaining("of one person");
+      assertThat(tasks.start(BO, "b", ORDER).code()).isEqualTo(202);
+      assertThatThrownBy(() -> tasks.find(BO, first.view().id()))
           .isInstanceOf(UserErrorException.class);
       first.cancel();
       assertThat(start(tasks).isWorking()).isTrue();

@@ -58,6 +58,7 @@ class WorkbenchTest {
             directory,
             directory,
             directory.resolve(CertificateFiles.ROOT),
+            Audit.NONE,
             Clock.systemUTC());
   }
 
