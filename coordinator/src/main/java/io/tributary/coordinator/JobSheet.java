@@ -83,7 +83,7 @@ public final class JobSheet {
     }
     boolean running = view.state().equals("running");
     List<String> verbs =
-        Set.of("running", "queued", "paused").contains(view.state())
+        Set.of("running", "queued", "pausing", "paused").contains(view.state())
             ? List.of(view.state().equals("paused") ? "resume" : "pause", "stop", "clone")
             : List.of("clone");
     Map<String, Cell> facts =
