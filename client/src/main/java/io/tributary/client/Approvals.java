@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  *
  * <pre>
  * jobs/DIGEST.json      the job, byte for byte
- * jobs/DIGEST.read      `client explain` has shown it
+ * jobs/DIGEST.read      `client explain` or the page has shown it
  * jobs/DIGEST.decision  who approved or refused it; one that cannot be read approves nothing
  * </pre>
  */
@@ -166,7 +166,11 @@ public final class Approvals {
    * Notes that a person was shown a job; one from a file can then be approved before it is offered.
    */
   public void shown(JobSpec job, String digest) {
-    audit.require(Audit.user(), "read-job", "name", job.name(), "job", digest);
+    shownTo(Audit.user(), job, digest);
+  }
+
+  void shownTo(String who, JobSpec job, String digest) {
+    audit.require(who, "read-job", "name", job.name(), "job", digest);
     if (job(digest).isEmpty()) {
       write(digest + ".json", job.toJson());
     }
@@ -175,6 +179,10 @@ public final class Approvals {
 
   /** Approves a job that was shown, or refuses any; the last decision counts. */
   public void decide(Entry job, boolean approved, String reason) {
+    decideAs(Audit.user(), job, approved, reason);
+  }
+
+  synchronized void decideAs(String who, Entry job, boolean approved, String reason) {
     if (approved && !Files.exists(directory.resolve(job.digest() + ".read"))) {
       throw UserErrorException.refused(
           "job %s is not approved, because nobody has read it: first run `tributary client explain %s --config FILE`"
@@ -183,15 +191,14 @@ public final class Approvals {
     // Work begins only after the line "approved", and has stopped before the line "refused".
     Object[] facts = {"name", job.name(), "job", job.digest(), "reason", reason};
     if (approved) {
-      audit.require(Audit.user(), "approved", facts);
+      audit.require(who, "approved", facts);
     }
     write(
         job.digest() + ".decision",
         ConfigReader.toCanonicalJson(
-            new Decision(
-                job.digest(), approved, Audit.user(), reason == null ? null : OneLine.of(reason))));
+            new Decision(job.digest(), approved, who, reason == null ? null : OneLine.of(reason))));
     if (!approved) {
-      audit.note(Audit.user(), "refused", facts);
+      audit.note(who, "refused", facts);
     }
   }
 

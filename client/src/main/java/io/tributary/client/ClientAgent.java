@@ -194,7 +194,13 @@ public final class ClientAgent implements AutoCloseable {
                       https ->
                           PageCertificate.load(
                               https, config.tls().requirePostQuantum(), options.clock())),
-              new SitePage(config, core, site, certificate::end, audit));
+              new SitePage(
+                  config,
+                  core,
+                  site,
+                  certificate::end,
+                  audit,
+                  job -> new BorrowedTrainer(trainer).explain(config, job, options)));
     } catch (IOException e) {
       throw failed(
           "home %s cannot be written (%s): check its disk".formatted(home.home(), OneLine.of(e)),

@@ -3,11 +3,13 @@ package io.tributary.client;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.model.Feature;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
+import io.tributary.common.page.Route;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -38,6 +41,7 @@ final class SitePage implements PageServer.Subject {
   private final SiteConfig config;
   private final ClientCore core;
   private final Audit audit;
+  private final JobReviews reviews;
   private final SiteName site;
   private final Supplier<Instant> certificateEnd;
 
@@ -46,7 +50,9 @@ final class SitePage implements PageServer.Subject {
       ClientCore core,
       SiteName site,
       Supplier<Instant> certificateEnd,
-      Audit audit) {
+      Audit audit,
+      Function<JobSpec, UpdateExplanation> explain) {
+    this.reviews = new JobReviews(new Approvals(config.homePath(), audit), explain);
     this.audit = audit;
     this.config = config;
     this.core = core;
@@ -57,6 +63,21 @@ final class SitePage implements PageServer.Subject {
   @Override
   public Audit audit() {
     return audit;
+  }
+
+  /** The home's user can decide by commands too. The tokens only look. */
+  @Override
+  public Role ownerRole() {
+    return Role.STEWARD;
+  }
+
+  @Override
+  public List<Route> routes() {
+    return asksSteward() ? reviews.routes() : List.of();
+  }
+
+  private boolean asksSteward() {
+    return config.policy().approval() == SitePolicy.Approval.STEWARD;
   }
 
   @Override
@@ -142,6 +163,13 @@ final class SitePage implements PageServer.Subject {
                         + " (delta "
                         + PrivacyAccount.shown(budget.delta())
                         + ")")),
+            asksSteward()
+                ? reviews.table()
+                : new Sheet.Prose(
+                    "Approval",
+                    Look.PLAIN,
+                    List.of(
+                        "This site takes every job that its policy allows. With policy.approval: steward in its file, a person approves each one here.")),
             new Sheet.Table(
                 "Finished models",
                 List.of("run", "directory, for tributary predict --model, or model show"),
@@ -150,20 +178,6 @@ final class SitePage implements PageServer.Subject {
                     .limit(SHOWN)
                     .map(model -> row(model.getFileName(), Cell.of(model, Look.CODE)))
                     .toList()),
-            new Sheet.Table(
-                "Jobs before the steward: tributary client explain, approve, refuse",
-                List.of("job", "state", "by", "digest"),
-                new Approvals(config.homePath(), audit)
-                    .list().stream()
-                        .limit(SHOWN)
-                        .map(
-                            job ->
-                                row(
-                                    job.name(),
-                                    job.state(),
-                                    job.by(),
-                                    Cell.of(job.digest(), Look.CODE)))
-                        .toList()),
             leaving(tasks.lastTerms()),
             new Sheet.Table(
                 "What was asked last",
@@ -220,11 +234,8 @@ final class SitePage implements PageServer.Subject {
                             "for job",
                             terms.job().name(),
                             "columns that it reads",
-                            terms.job().modelConfig() instanceof TableConfig table
-                                ? table.features().stream()
-                                    .map(Feature::name)
-                                    .collect(
-                                        Collectors.joining(", ", "", ", " + table.label().name()))
+                            terms.job().modelConfig() instanceof TableConfig
+                                ? String.join(", ", JobReviews.columns(terms.job()))
                                 : null,
                             "each round",
                             "an update of "

@@ -149,7 +149,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         .writeAndFlush(last)
         .addListener(
             written -> {
-              var unused = arrived.thenRun(channel::close);
+              var unused = arrived.thenApply(whole -> channel.close());
             });
   }
 

@@ -1,0 +1,177 @@
+package io.tributary.client;
+
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.access.Role;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.page.PageServer.Answer;
+import io.tributary.common.page.Route;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Look;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * {@code client explain}, {@code approve} and {@code refuse} on a site's page. A job is named by
+ * its whole digest alone: names are the coordinator's to choose.
+ */
+final class JobReviews {
+  private static final int DECIDED_SHOWN = 20;
+
+  private final Approvals approvals;
+  private final Function<JobSpec, UpdateExplanation> explain;
+
+  /** An explanation reads the site's data, so there is one at a time. */
+  private final Semaphore reading = new Semaphore(1);
+
+  /**
+   * What a steward decides on.
+   *
+   * @param summary the main facts, by their names
+   * @param explanation as {@code client explain} prints it; null if there is none, and then no
+   *     approval
+   * @param objection why the site would not take the job anyway; or null
+   */
+  record Review(
+      Approvals.Entry job,
+      String yaml,
+      Map<String, Cell> summary,
+      String explanation,
+      String objection) {}
+
+  JobReviews(Approvals approvals, Function<JobSpec, UpdateExplanation> explain) {
+    this.approvals = approvals;
+    this.explain = explain;
+  }
+
+  List<Route> routes() {
+    return List.of(
+        Route.look("/v1/approvals", call -> Answer.of(200, approvals.list()), Role.STEWARD),
+        Route.action("/v1/approvals/NAME/read", this::read, Role.STEWARD),
+        Route.action("/v1/approvals/NAME/approve", call -> decide(call, true), Role.STEWARD),
+        Route.action("/v1/approvals/NAME/refuse", call -> decide(call, false), Role.STEWARD));
+  }
+
+  /** All jobs that wait, then the newest of the others. */
+  Sheet.Section table() {
+    Map<Boolean, List<Approvals.Entry>> waits =
+        approvals.list().stream()
+            .collect(Collectors.partitioningBy(job -> job.state().equals("waits")));
+    return new Sheet.Table(
+        "Jobs before the steward",
+        List.of("job", "state", "review", "by", "digest"),
+        Stream.concat(
+                waits.get(true).stream().map(job -> row(job, Look.WARN)),
+                waits.get(false).stream().limit(DECIDED_SHOWN).map(job -> row(job, Look.PLAIN)))
+            .toList());
+  }
+
+  private static List<Object> row(Approvals.Entry job, Look look) {
+    return Sheet.row(
+        job.name(),
+        Cell.of(job.state(), look),
+        Cell.of(job.digest(), Look.REVIEW),
+        job.by(),
+        Cell.of(job.digest(), Look.CODE));
+  }
+
+  private Answer read(Route.Call call) {
+    Approvals.Entry entry = entry(call.name());
+    JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
+    String yaml = OneLine.ofEach(ConfigReader.toYaml(job));
+    if (!reading.tryAcquire()) {
+      return Answer.error(429, "the site is reading its data for another review: ask again");
+    }
+    UpdateExplanation leaving;
+    try {
+      leaving = explain.apply(job);
+    } catch (TaskRefusedException | UserErrorException e) {
+      return Answer.of(200, new Review(entry, yaml, Map.of(), null, OneLine.of(e.getMessage())));
+    } finally {
+      reading.release();
+    }
+    approvals.shownTo(call.visitor().who(), job, entry.digest());
+    return Answer.of(
+        200,
+        new Review(
+            entry, yaml, summary(job, leaving), OneLine.ofEach(leaving.text()), leaving.refusal()));
+  }
+
+  private static Map<String, Cell> summary(JobSpec job, UpdateExplanation leaving) {
+    List<String> columns = leaving.analysis() != null ? leaving.analysis().columns() : columns(job);
+    return Sheet.facts(
+        "columns that it reads",
+            columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
+        "what leaves",
+            leaving.statistics() != null || leaving.analysis() != null
+                ? "exact counts and sums"
+                : String.format(
+                    Locale.ROOT,
+                    "in each of %,d rounds, a model update of %,d bytes; and the counts and metrics below",
+                    job.rounds(),
+                    leaving.updateBytes()),
+        "secure aggregation", masks(job),
+        "differential privacy at this site",
+            job.protectsRecords()
+                ? Cell.of("epsilon " + Sheet.number(job.privacy().epsilon()), Look.GOOD)
+                : Cell.of("none", Look.WARN));
+  }
+
+  private static Cell masks(JobSpec job) {
+    if (!job.masksUpdates()) {
+      return Cell.of("no: the coordinator sees what this site sends", Look.WARN);
+    }
+    return job.analysis() != null && job.analysis().showsSites()
+        ? Cell.of("yes, but the job asks for figures of each site", Look.WARN)
+        : Cell.of("in a sum of at least " + job.round().quorum() + " sites", Look.GOOD);
+  }
+
+  /** Those that a model of a table is trained on; none for other jobs. */
+  static List<String> columns(JobSpec job) {
+    return !job.asksStatistics() && job.modelConfig() instanceof TableConfig table
+        ? Stream.concat(
+                table.features().stream().map(Feature::name), Stream.of(table.label().name()))
+            .toList()
+        : List.of();
+  }
+
+  /** The body is the reason. */
+  private Answer decide(Route.Call call, boolean approved) throws IOException {
+    String reason = new String(call.body().readAllBytes(), StandardCharsets.UTF_8).strip();
+    if (!approved && reason.isEmpty()) {
+      throw UserErrorException.usage("the reason is missing: tell the operator why");
+    }
+    if (reason.length() > OneLine.MAX_CHARACTERS) {
+      throw UserErrorException.usage(
+          "the reason has %d characters but may have %d: shorten it"
+              .formatted(reason.length(), OneLine.MAX_CHARACTERS));
+    }
+    approvals.decideAs(
+        call.visitor().who(), entry(call.name()), approved, reason.isEmpty() ? null : reason);
+    return Answer.of(200, entry(call.name()));
+  }
+
+  private Approvals.Entry entry(String digest) {
+    return approvals.list().stream()
+        .filter(job -> job.digest().equals(digest))
+        .findFirst()
+        .orElseThrow(JobReviews::unknown);
+  }
+
+  private static UserErrorException unknown() {
+    return UserErrorException.failed(
+        "this site knows no job of that digest: it may have ended. State all 64 digits");
+  }
+}
