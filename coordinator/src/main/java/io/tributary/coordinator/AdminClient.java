@@ -87,6 +87,11 @@ public final class AdminClient implements JobReader {
     return List.of(as(get("/v1/rounds"), RoundRecord[].class));
   }
 
+  /** A link that signs this person's browser in to the page. Only with a certificate. */
+  public String pageLink() {
+    return post("/v1/links", NOTHING).asText();
+  }
+
   /** How many browsers show the page now. */
   public int viewers() {
     return get("/v1/viewers").asInt();
@@ -307,6 +312,8 @@ public final class AdminClient implements JobReader {
     String message = body.path("error").asText();
     if ((code == 404 && path.equals("/v1/bases")) || message.contains("unknown key model.base")) {
       return failed("the coordinator must upgrade Tributary: it does not know model.from");
+    } else if (code == 404 && path.equals("/v1/links")) {
+      return failed("the coordinator must upgrade Tributary: it makes no links for other machines");
     } else if (code == 400 && message.contains("unknown key ")) { // this version has read the job
       return failed("the coordinator must upgrade Tributary, for it answers: " + message);
     }

@@ -6,7 +6,6 @@ import io.tributary.cli.Noun;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
-import io.tributary.cli.options.PageCommand;
 import io.tributary.cli.options.ParentWatch;
 import io.tributary.cli.options.SiteQuestion;
 import io.tributary.cli.privacy.PrivacyCommand;
@@ -52,7 +51,7 @@ final class ClientCommand extends Noun {
     super(
         JoinCommand.class,
         Start.class,
-        Page.class,
+        SitePageCommand.class,
         ListJobs.class,
         Explain.class,
         Approve.class,
@@ -317,14 +316,6 @@ final class ClientCommand extends Noun {
         case REFUSED -> UserErrorException.Kind.REFUSED.exitCode();
         case UNREADABLE -> UserErrorException.Kind.FAILED.exitCode();
       };
-    }
-  }
-
-  @Command(name = "page")
-  static final class Page extends PageCommand {
-    @Override
-    protected Path home() {
-      return SiteConfig.read(config).homePath();
     }
   }
 }

@@ -5,7 +5,6 @@ import io.tributary.cli.OutputFormat;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.DefaultCohort;
 import io.tributary.cli.job.NextSteps;
-import io.tributary.cli.options.PageCommand;
 import io.tributary.cli.options.ParentWatch;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.JobLine;
@@ -38,7 +37,11 @@ import picocli.CommandLine.Option;
 @Command(name = "coordinator", description = "Run the coordinator.")
 final class CoordinatorCommand extends Noun {
   CoordinatorCommand() {
-    super(Start.class, Page.class, NewWrappingKey.class, CoordinatorRestoreCommand.class);
+    super(
+        Start.class,
+        CoordinatorPageCommand.class,
+        NewWrappingKey.class,
+        CoordinatorRestoreCommand.class);
   }
 
   /** {@code coordinator start}. */
@@ -223,14 +226,6 @@ final class CoordinatorCommand extends Noun {
       SpoolEncryption.createWrappingKey(out, new SecureRandom());
       out().println(out);
       return 0;
-    }
-  }
-
-  @Command(name = "page")
-  static final class Page extends PageCommand {
-    @Override
-    protected Path home() {
-      return Path.of(CoordinatorConfig.read(config).home());
     }
   }
 }

@@ -56,6 +56,11 @@ public abstract class CoordinatorQuestion extends Verb {
       return address != null;
     }
 
+    /** The directory of the person's certificate. */
+    public Path identity() {
+      return identity;
+    }
+
     public AdminClient client() {
       Usage.require(
           Files.exists(identity.resolve(CertificateFiles.PERSON)),

@@ -24,14 +24,14 @@ public final class PageLink {
             + (onTerminal() ? PageServer.link(home, true) : PageServer.address(home)));
     out.flush();
     if (open) {
-      open(out, home, true);
+      open(out, home, PageServer.link(home, true));
     }
   }
 
   /**
    * Has the desktop show the page. The code goes by a file: other users can read a command line.
    */
-  public static void open(PrintWriter out, Path home, boolean mayChange) {
+  public static void open(PrintWriter out, Path directory, String link) {
     String system = System.getProperty("os.name");
     String opener =
         System.getenv()
@@ -40,13 +40,11 @@ public final class PageLink {
                 system.startsWith("Mac")
                     ? "open"
                     : system.startsWith("Windows") ? "explorer" : "xdg-open");
-    Path file = home.resolve("open.html").toAbsolutePath();
+    Path file = directory.resolve("open.html").toAbsolutePath();
     try {
       DurableFiles.writeOwnerOnly(
           file,
-          ("<!doctype html><meta http-equiv=refresh content='0;url="
-                  + PageServer.link(home, mayChange)
-                  + "'>")
+          ("<!doctype html><meta http-equiv=refresh content='0;url=" + link + "'>")
               .getBytes(StandardCharsets.UTF_8));
       var unused =
           new ProcessBuilder(opener, file.toString())
