@@ -43,12 +43,17 @@ final class Browser implements AutoCloseable {
   }
 
   Browser() throws Exception {
+    this(Map.of());
+  }
+
+  /** With these variables; HOME has the roots that it trusts. */
+  Browser(Map<String, String> environment) throws Exception {
     String chromium = program("chromium").toString();
     int port = LoopbackPort.free();
-    driver =
-        new ProcessBuilder(program("chromedriver").toString(), "--port=" + port)
-            .redirectErrorStream(true)
-            .start();
+    ProcessBuilder command =
+        new ProcessBuilder(program("chromedriver").toString(), "--port=" + port);
+    command.environment().putAll(environment);
+    driver = command.redirectErrorStream(true).start();
     assertThat(driver.inputReader().lines().anyMatch(line -> line.contains("started successfully")))
         .isTrue();
     List<String> flags =
@@ -63,7 +68,7 @@ final class Browser implements AutoCloseable {
                 "--disable-sync",
                 "--disable-dev-shm-usage",
                 "--hide-scrollbars",
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"));
+                "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"));
     if (System.getProperty("user.name").equals("root")) {
       flags.add("--no-sandbox");
     }
