@@ -51,6 +51,13 @@ class PageAccessTest extends ExampleFederation {
       GET /v1/audit/NAME/page/N: auditor steward
       """;
 
+  private static final String ANALYSIS =
+      """
+      name: line
+      analysis: {method: linear, outcome: cholesterol, covariates: [age]}
+      round: {cohort: 3}
+      """;
+
   private SSLContext trust;
   private HttpClient http;
   private String url;
@@ -312,7 +319,12 @@ class PageAccessTest extends ExampleFederation {
 
     // A namesake, and other kinds of jobs.
     String yaml = read("job.yaml");
-    for (String other : List.of(yaml.replace("rounds: 1", "rounds: 2"), read("statistics.yaml"))) {
+    for (String other :
+        List.of(
+            yaml.replace("rounds: 1", "rounds: 2"),
+            read("statistics.yaml"),
+            yaml + "privacy: {protect: record, epsilon: 3, delta: 1e-6}\n",
+            ANALYSIS)) {
       Files.writeString(directory.resolve("other.yaml"), other);
       String printed = run(0, "client explain --config ~north.yaml --job ~other.yaml");
       String review =

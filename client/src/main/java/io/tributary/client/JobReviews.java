@@ -6,8 +6,6 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.Feature;
-import io.tributary.common.model.TableConfig;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
 import io.tributary.common.page.Sheet;
@@ -110,7 +108,7 @@ final class JobReviews {
   }
 
   private static Map<String, Cell> summary(JobSpec job, UpdateExplanation leaving) {
-    List<String> columns = leaving.analysis() != null ? leaving.analysis().columns() : columns(job);
+    List<String> columns = SitePolicy.columnsOf(job).toList();
     return Sheet.facts(
         "columns that it reads",
             columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
@@ -136,15 +134,6 @@ final class JobReviews {
     return job.analysis() != null && job.analysis().showsSites()
         ? Cell.of("yes, but the job asks for figures of each site", Look.WARN)
         : Cell.of("in a sum of at least " + job.round().quorum() + " sites", Look.GOOD);
-  }
-
-  /** Those that a model of a table is trained on; none for other jobs. */
-  static List<String> columns(JobSpec job) {
-    return !job.asksStatistics() && job.modelConfig() instanceof TableConfig table
-        ? Stream.concat(
-                table.features().stream().map(Feature::name), Stream.of(table.label().name()))
-            .toList()
-        : List.of();
   }
 
   /** The body is the reason. */

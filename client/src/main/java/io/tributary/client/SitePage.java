@@ -6,7 +6,6 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.TableConfig;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.Route;
@@ -234,8 +233,9 @@ final class SitePage implements PageServer.Subject {
                             "for job",
                             terms.job().name(),
                             "columns that it reads",
-                            terms.job().modelConfig() instanceof TableConfig
-                                ? String.join(", ", JobReviews.columns(terms.job()))
+                            terms.job().data().features() != null
+                                ? SitePolicy.columnsOf(terms.job())
+                                    .collect(Collectors.joining(", "))
                                 : null,
                             "each round",
                             "an update of "

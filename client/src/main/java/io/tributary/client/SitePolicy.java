@@ -264,7 +264,7 @@ public record SitePolicy(
         : objectionToSum(job).or(() -> objectionToTerms(job));
   }
 
-  private static Stream<String> columnsOf(JobSpec job) {
+  static Stream<String> columnsOf(JobSpec job) {
     if (job.analysis() != null) {
       return job.analysis().variables().stream().map(AnalysisRules.Variable::name);
     }
