@@ -49,6 +49,13 @@ class PageAccessTest extends ExampleFederation {
       GET /v1/jobs/NAME/tensors: auditor viewer
       GET /v1/jobs/NAME/rounds/N: auditor viewer
       GET /v1/audit/NAME/page/N: auditor steward
+      GET /v1/enrolments: auditor
+      GET /v1/jobs/NAME/outputs: auditor
+      POST /v1/jobs/NAME/export/report: auditor
+      POST /v1/jobs/NAME/export/tables: auditor
+      GET /v1/tasks/NAME: auditor
+      GET /v1/tasks/NAME/file: auditor
+      POST /v1/tasks/NAME/cancel: auditor
       """;
 
   private static final String ANALYSIS =

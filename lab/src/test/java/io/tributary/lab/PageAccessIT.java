@@ -36,8 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(600)
 class PageAccessIT {
-  private static final String TAB = "\uE004";
-  private static final String ENTER = "\uE007";
 
   @TempDir Path directory;
 
@@ -145,7 +143,7 @@ class PageAccessIT {
       approve(browser);
       assertThat(job.get().isCompleted()).isTrue();
       String pass = browser.value("localStorage.getItem('tributary /')").asText();
-      browser.type("#leave", ENTER);
+      new Keyboard(browser).at("Sign out", Keyboard.ENTER);
       browser.await("Sign in");
       assertThat(
               browser
@@ -210,40 +208,20 @@ class PageAccessIT {
   }
 
   private static void approve(Browser browser) throws Exception {
+    Keyboard keys = new Keyboard(browser);
     browser.await("steward eve[\\s\\S]*Review");
     browser.log("browser");
     browser.picture("steward-phone", "light", 375, 800);
     browser.picture("steward-laptop", "light", 1240, 770);
-    press(browser, "Review");
+    keys.at("Review", Keyboard.ENTER);
     browser.await("What leaves site north");
     browser.picture("review-phone", "dark", 375, 800);
     browser.picture("review-laptop", "light", 1240, 770);
     assertThat(browser.log("browser")).isEmpty();
-    press(browser, "Refuse");
+    keys.at("Refuse", Keyboard.ENTER);
     browser.await("reason is missing");
-    press(browser, "Approve");
+    keys.at("Approve", Keyboard.ENTER);
     browser.await("approved\\s+Review\\s+steward eve");
-    assertThat(focused(browser)).isEqualTo("Review");
-  }
-
-  /** Reaches a button by Tab, and presses Enter. */
-  private static void press(Browser browser, String label) throws Exception {
-    for (int tabs = 0; !focused(browser).equals(label); tabs++) {
-      assertThat(tabs).as("Tab reaches " + label).isLessThan(20);
-      key(browser, TAB);
-    }
-    key(browser, ENTER);
-  }
-
-  private static String focused(Browser browser) throws Exception {
-    return browser.value("document.activeElement.textContent").asText();
-  }
-
-  private static void key(Browser browser, String key) throws Exception {
-    List<?> stroke =
-        List.of(Map.of("type", "keyDown", "value", key), Map.of("type", "keyUp", "value", key));
-    browser.post(
-        "/actions",
-        Map.of("actions", List.of(Map.of("type", "key", "id", "keys", "actions", stroke))));
+    assertThat(keys.focused()).isEqualTo("Review");
   }
 }
