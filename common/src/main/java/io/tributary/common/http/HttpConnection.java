@@ -2,6 +2,8 @@ package io.tributary.common.http;
 
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
@@ -145,12 +147,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     body.completeExceptionally(new EOFException("the request is answered"));
     readOn();
     var unusedLimit = cutLater();
-    channel
-        .writeAndFlush(last)
-        .addListener(
-            written -> {
-              var unused = arrived.thenApply(whole -> channel.close());
-            });
+    ChannelFuture written = channel.writeAndFlush(last);
+    var unused = arrived.thenRun(() -> written.addListener(ChannelFutureListener.CLOSE));
   }
 
   private void readOn() {
