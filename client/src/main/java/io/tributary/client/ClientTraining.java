@@ -106,10 +106,11 @@ final class ClientTraining {
         new LocalRound(order, site, weights, trainer, control).make(storage, order.id().runId());
     control.checkNotCancelled();
     crash.reached(CrashMoment.UPDATE_TRAINED);
+    TaskOrder counted = order.trainedOn(made.examples());
     ReadyUpdate ready =
         storage.put(
-            within(masks, order),
-            content(order, masks, made.values(), made.note()),
+            within(masks, counted),
+            content(counted, masks, made.values(), made.note()),
             order.oldMetrics() ? TaskJobs.oldMetrics(made.metrics()) : made.metrics());
     crash.reached(CrashMoment.OUTBOX_WRITTEN);
     return ready;

@@ -38,7 +38,7 @@ final class LocalRound implements Algorithm.Site {
    * @param note that follows them, if the algorithm has one
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Made(float[] values, OptionalDouble note, Map<String, Double> metrics) {}
+  record Made(float[] values, OptionalDouble note, Map<String, Double> metrics, long examples) {}
 
   private final UpdateTerms terms;
   private final JobSpec job;
@@ -51,6 +51,7 @@ final class LocalRound implements Algorithm.Site {
   private float[] weights;
   private float[] own = new float[0];
   private Map<String, Double> metrics;
+  private long examples;
   private int passes;
 
   /** The offered values are the round's model, perhaps followed by the coordinator's vector. */
@@ -125,7 +126,7 @@ final class LocalRound implements Algorithm.Site {
       control.checkNotCancelled();
       state.keep(round, new LocalState.Vectors(own, leftOver), whole);
     }
-    return new Made(values, note, terms.declared(metrics));
+    return new Made(values, note, terms.declared(metrics), examples);
   }
 
   @Override
@@ -162,6 +163,7 @@ final class LocalRound implements Algorithm.Site {
             start == null ? weights : layout.withTrainableValues(weights, start),
             correction);
     metrics = update.metrics();
+    examples = update.exampleCount();
     if (update.delta().length != layout.trainableCount()) {
       throw new IllegalStateException(
           "the trainer gave %s values but the layout has %s trainable ones"

@@ -37,4 +37,9 @@ record TaskOrder(
   TaskOrder masked(SiteMasks.Masking with, String within) {
     return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics);
   }
+
+  TaskOrder trainedOn(long examples) {
+    return new TaskOrder(
+        id, jobDigest, model, terms.trainedOn(examples), masking, context, oldMetrics);
+  }
 }

@@ -81,12 +81,27 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.T
     }
     stages.add("max-abs: an update with a value beyond " + job.update().maxAbs() + " is not sent");
     job.update().encoding().rounding().ifPresent(stages::add);
+    if (plan.opaque()) {
+      stages.add(
+          "weight: the trainer counts its examples as it works, and those counts leave; the counts of examples and steps shown here are placeholders");
+    }
     if (job.masksUpdates()) {
       stages.add(
           "masked: times its weight, rounded up or down at random to %d bits after the point, and hidden under a new mask"
               .formatted(job.maskFormat().scaleBits()));
     }
     return stages;
+  }
+
+  /** The terms after training, when even an opaque trainer has counted its examples. */
+  UpdateTerms trainedOn(long examples) {
+    return plan.opaque()
+        ? new UpdateTerms(
+            job,
+            new LocalPlan(examples, plan.steps(), plan.evaluationExamples()),
+            chunkBytes,
+            privacy)
+        : this;
   }
 
   /** The weight that an update claims: its examples, at most the job's bound. */

@@ -67,8 +67,10 @@ record ChildMessage(
    * @param steps of one training
    * @param heldOut examples of an evaluation
    * @param noisy whether it adds the noise of a simulated site; else absent
+   * @param opaque whether it counts its examples only in its answers, and is silent until then;
+   *     else absent
    */
-  record Planned(Long examples, Long steps, Long heldOut, Boolean noisy) {
+  record Planned(Long examples, Long steps, Long heldOut, Boolean noisy, Boolean opaque) {
     Planned {
       require("planned.examples", examples, 1);
       require("planned.steps", steps, 1);

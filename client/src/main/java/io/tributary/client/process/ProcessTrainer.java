@@ -142,9 +142,9 @@ public final class ProcessTrainer implements LocalTrainer {
                   "trained",
                   ChildMessage::trained,
                   limits.taskMillis(),
-                  limits.silenceMillis(),
+                  silenceMillis(expected),
                   control);
-          if (trained.examples() != expected.exampleCount()) {
+          if (!expected.opaque() && trained.examples() != expected.exampleCount()) {
             throw new BrokenProtocolException(
                 "it trained on %s examples but planned %s"
                     .formatted(trained.examples(), expected.exampleCount()));
@@ -154,7 +154,7 @@ public final class ProcessTrainer implements LocalTrainer {
           boolean free = batches == null && count == task.weights().length;
           float[] delta = free ? task.weights() : new float[count];
           update.read(delta);
-          return new LocalUpdate(delta, expected.exampleCount(), trained.metrics());
+          return new LocalUpdate(delta, trained.examples(), trained.metrics());
         });
   }
 
@@ -170,15 +170,19 @@ public final class ProcessTrainer implements LocalTrainer {
                   "evaluated",
                   ChildMessage::evaluated,
                   limits.taskMillis(),
-                  limits.silenceMillis(),
+                  silenceMillis(expected),
                   control);
-          if (evaluated.examples() != expected.evaluationExamples()) {
+          if (!expected.opaque() && evaluated.examples() != expected.evaluationExamples()) {
             throw new BrokenProtocolException(
                 "it judged by %s examples but planned %s"
                     .formatted(evaluated.examples(), expected.evaluationExamples()));
           }
           return new LocalEvaluation(evaluated.lossTotal(), evaluated.examples());
         });
+  }
+
+  private long silenceMillis(LocalPlan of) {
+    return of.opaque() ? Long.MAX_VALUE : limits.silenceMillis();
   }
 
   /** Names the simulated site of the next tasks. Only between tasks. */
@@ -303,7 +307,12 @@ public final class ProcessTrainer implements LocalTrainer {
                 "its trainer does not add the noise of --partition noise:S, as docs/reference/trainer-protocol.md asks");
           }
           planned = job;
-          plan = new LocalPlan(said.examples(), said.steps(), said.heldOut());
+          plan =
+              new LocalPlan(
+                  said.examples(),
+                  said.steps(),
+                  said.heldOut(),
+                  Boolean.TRUE.equals(said.opaque()));
           return plan;
         });
   }

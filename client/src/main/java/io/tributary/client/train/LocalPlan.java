@@ -7,8 +7,15 @@ package io.tributary.client.train;
  * @param steps optimizer steps of one training task
  * @param evaluationExamples held-out examples of an evaluation: predicted tokens, or of a
  *     classifier texts
+ * @param opaque whether the counts are placeholders, because the trainer learns them only by doing
+ *     a task. The count of each update is then its weight
  */
-public record LocalPlan(long exampleCount, long steps, long evaluationExamples) {
+public record LocalPlan(long exampleCount, long steps, long evaluationExamples, boolean opaque) {
+  /** A plan whose counts are known. */
+  public LocalPlan(long exampleCount, long steps, long evaluationExamples) {
+    this(exampleCount, steps, evaluationExamples, false);
+  }
+
   /** Checks that there is something to train on and something to evaluate on. */
   public LocalPlan {
     if (exampleCount < 1 || steps < 1 || evaluationExamples < 1) {

@@ -153,6 +153,29 @@ class ProcessTrainerTest {
   }
 
   @Test
+  void anOpaqueProcessMayBeSilentAndCountsInItsAnswers() throws IOException {
+    ProcessTrainer trainer =
+        trainer("opaque", new ProcessLimits(60_000L, 3_600_000L, 60_000L, 500L, 1L << 30));
+    assertThat(trainer.plan(ProcessJobs.job()).opaque()).isTrue();
+    Wanted slow =
+        new Wanted() {
+          @Override
+          public void checkNotCancelled() {
+            if (lifeSigns == 1) {
+              skippedNanos.addAndGet(TimeUnit.MINUTES.toNanos(10));
+            } else if (lifeSigns == 2) {
+              assertThat(directory.resolve("go-on").toFile().mkdir()).isTrue();
+            }
+          }
+        };
+    assertThat(trainer.train(task(1), slow).exampleCount()).isEqualTo(11);
+    assertThat(
+            trainer.evaluate(
+                new EvaluationTask(ProcessJobs.job(), 1, task(1).weights()), new Wanted()))
+        .isEqualTo(new LocalEvaluation(4.5, 3));
+  }
+
+  @Test
   void plansTrainsAndJudgesWithOneProcess() throws IOException {
     ProcessTrainer trainer = trainer("good", PATIENT);
     assertThat(trainer.plan(ProcessJobs.job())).isEqualTo(new LocalPlan(10, 5, 3));

@@ -59,7 +59,9 @@ final class StrangeChild {
         say(
             kind.equals("unwilling")
                 ? "{\"refused\":{\"reason\":\"there is no column named age\"}}"
-                : "{\"planned\":{\"examples\":10,\"steps\":5,\"held-out\":3}}");
+                : kind.equals("opaque")
+                    ? "{\"planned\":{\"examples\":1,\"steps\":1,\"held-out\":1,\"opaque\":true}}"
+                    : "{\"planned\":{\"examples\":10,\"steps\":5,\"held-out\":3}}");
       } else if (line.startsWith("{\"train\"")) {
         train();
       } else if (line.startsWith("{\"evaluate\"")) {
@@ -97,6 +99,12 @@ final class StrangeChild {
       case "two-words" -> say("{\"cancelled\":{},\"trained\":{\"examples\":10}}");
       case "NaN-metric" -> say("{\"trained\":{\"examples\":10,\"metrics\":{\"loss\":NaN}}}");
       case "wrong-count" -> finish(updateCount, 0.25f, 11);
+      case "opaque" -> {
+        while (!Files.exists(Path.of("go-on"))) {
+          Thread.onSpinWait();
+        }
+        finish(updateCount, 0.25f, 11);
+      }
       case "wrong-size" -> finish(updateCount - 1, 0.25f, 10);
       case "not-a-number" -> finish(updateCount, Float.NaN, 10);
       case "writes-nothing" -> say("{\"trained\":{\"examples\":10}}");
