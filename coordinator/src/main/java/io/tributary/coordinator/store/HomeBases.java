@@ -30,7 +30,17 @@ public final class HomeBases {
    * @param bytes that are here; the next piece begins there
    * @param whole whether the file is complete and has its digest
    */
-  public record Upload(long bytes, boolean whole) {}
+  public record Upload(long bytes, boolean whole) {
+    static Upload append(Path part, long offset, byte[] piece, long maxBytes) throws IOException {
+      try (FileChannel out =
+          FileChannel.open(part, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+        if (offset == out.size() && offset + piece.length <= maxBytes) {
+          Channels.newOutputStream(out).write(piece);
+        }
+        return new Upload(out.size(), false);
+      }
+    }
+  }
 
   /** Where a base model is, or would be. */
   public Path file(BaseModel base) {
@@ -107,12 +117,8 @@ public final class HomeBases {
    * right one.
    */
   public synchronized Upload append(String digest, long offset, byte[] piece) {
-    try (FileChannel out =
-        FileChannel.open(part(digest), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-      if (offset == out.size() && offset + piece.length <= BaseModel.MAX_BYTES) {
-        Channels.newOutputStream(out).write(piece);
-      }
-      return new Upload(out.size(), false);
+    try {
+      return Upload.append(part(digest), offset, piece, BaseModel.MAX_BYTES);
     } catch (IOException e) {
       throw cannotKeep(e);
     }

@@ -119,7 +119,8 @@ public final class ImportedModels {
 
   private ModelDirectory find(JobSpec job) {
     String digest = job.model().initialWeights();
-    return among(directories(directory), digest)
+    return among(List.of(new UploadedWeights(home).directory(job)), digest)
+        .or(() -> among(directories(directory), digest))
         .or(() -> keptFromJob(digest))
         .orElseThrow(
             () ->
