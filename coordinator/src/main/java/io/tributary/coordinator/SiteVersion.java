@@ -34,6 +34,9 @@ record SiteVersion(List<String> capabilities) {
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     needsPeft(job.model()) ? Caller.PEFT : null,
+                    job.model().external() != null && job.model().external().settings() != null
+                        ? Caller.TRAINER_SETTINGS
+                        : null,
                     job.model().base() != null && job.model().base().chatFormat() != null
                         ? Caller.CHAT
                         : null)

@@ -16,8 +16,10 @@ import java.util.regex.Pattern;
  *
  * @param program SHA-256 of the agreed file, 64 hexadecimal digits
  * @param tensors the parameters in their order on the wire, 1 to {@link #MAX_TENSORS}
+ * @param settings text that only the sites' trainers read; or null
  */
-public record ExternalConfig(String program, List<Tensor> tensors) implements ModelConfig {
+public record ExternalConfig(String program, List<Tensor> tensors, String settings)
+    implements ModelConfig {
   /** Most tensors of one network. */
   public static final int MAX_TENSORS = 4_096;
 
@@ -97,6 +99,11 @@ public record ExternalConfig(String program, List<Tensor> tensors) implements Mo
         case NORMAL -> new Initializer.Normal(deviation);
       };
     }
+  }
+
+  /** A network without settings. */
+  public ExternalConfig(String program, List<Tensor> tensors) {
+    this(program, tensors, null);
   }
 
   /** Checks the digest, and that the tensors make a layout in which something can be trained. */

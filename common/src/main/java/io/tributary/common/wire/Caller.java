@@ -42,6 +42,9 @@ public record Caller(
   /** The same for entities, pairs of texts, several labels and numbers. */
   public static final String TEXT_TASKS = "text-tasks/1";
 
+  /** The same for a job with {@code model.external.settings}. */
+  public static final String TRAINER_SETTINGS = "trainer-settings/1";
+
   /** The site reads jobs that say {@code task} as well as those that say {@code objective}. */
   public static final String TASK_JOBS = "task-jobs/1";
 
@@ -57,7 +60,15 @@ public record Caller(
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
       List.of(
-          PRIVATE_RECORDS, MASKED_SUMS, ANALYSES, BASE_MODELS, CHAT, TEXT_TASKS, PEFT, TASK_JOBS);
+          PRIVATE_RECORDS,
+          MASKED_SUMS,
+          ANALYSES,
+          BASE_MODELS,
+          CHAT,
+          TEXT_TASKS,
+          PEFT,
+          TRAINER_SETTINGS,
+          TASK_JOBS);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
@@ -78,6 +89,7 @@ public record Caller(
           CHAT,
           TEXT_TASKS,
           PEFT,
+          TRAINER_SETTINGS,
           TASK_JOBS,
           JOB_NEWS,
           CONSENT,
