@@ -157,6 +157,9 @@ class _Model:
 
     def __init__(self, trainer, seed, shares=()):
         _seed(seed)
+        if hasattr(trainer, "lifespan") or hasattr(trainer, "to_client"):
+            if not callable(getattr(trainer, "model", None)) or not hasattr(trainer, "train"):
+                raise Error("Flower's code needs tributary.flower.trainer(...) around it: see docs/how-to/from-flower.md")
         self.trainer = trainer() if isinstance(trainer, type) else trainer
         for method in ("model(self)", "train(self, model, data, task)", "evaluate(self, model, data)"):
             try:
@@ -483,8 +486,8 @@ def _numbers(method, result):
     )
 
 
-def serve(trainer, data):
-    """Trains for the real site that has started this process. `data` may be a function of the job."""
+def _standard_streams():
+    """Takes standard input and output for the protocol, as the two ends that `_Pipes` needs."""
     outgoing, lines = os.dup(1), queue.SimpleQueue()
     os.dup2(2, 1)  # whatever anybody prints must not get between the messages
 
@@ -494,9 +497,22 @@ def serve(trainer, data):
         os._exit(0)  # the site is gone: nobody wants what is being computed
 
     threading.Thread(target=read, daemon=True).start()
+    return (lambda wait: lines.get() if wait else not lines.empty()), outgoing
+
+
+def _adapted(trainer):
+    """Whether it adapts another framework's code, and so has a _simulate, _serve and _submit of its own."""
+    return type(trainer).__module__.startswith("tributary.flower.") and not isinstance(trainer, _Model)
+
+
+def serve(trainer, data=None):
+    """Trains for the real site that has started this process. `data` may be a function of the job."""
+    if _adapted(trainer):
+        return trainer._serve(data)
+    if data is None:
+        raise Error("data is missing: give this site's (x, y), or a torch Dataset")
     _Pipes(
-        lambda wait: lines.get() if wait else not lines.empty(),
-        outgoing,
+        *_standard_streams(),
         _Model(trainer, 0, [data]),
         lambda job, site: _split(data(job) if callable(data) else data, job, site and site.get("rows")),
     ).serve(Path(sys.argv[0]).stem)
@@ -703,6 +719,8 @@ class Federation:
 
     def submit(self, job, trainer=None):
         """Submits a dict or a YAML file, and returns the job's name. A trainer gives it its `model`."""
+        if _adapted(trainer):
+            return trainer._submit(self, job)
         block = None
         if trainer is not None:
             with _repeatable(1):
@@ -958,7 +976,7 @@ class _Simulation:
                 undo.callback(os.close, outgoing)
                 waiting = select.poll()
                 waiting.register(incoming, select.POLLIN)
-                pipes = _Pipes(
+                pipes = getattr(self.model, "pipes", _Pipes)(
                     lambda wait: os.read(incoming, 1 << 16) if wait else waiting.poll(0),
                     outgoing,
                     self.model,
@@ -1139,6 +1157,8 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
     """
     if not hasattr(os, "fork"):
         raise Error("simulate needs Linux or macOS: on Windows, use WSL")
+    if _adapted(trainer):
+        return trainer._simulate(job, sites, data=data, labels=labels, out=out, quiet=quiet, **options)
     options = {"partition": None if trainer is None else "iid", "threads": 1, **options}
     try:
         if sites is not None or trainer is not None:
@@ -1167,7 +1187,8 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
                 stated = re.search(r"(?m)^seed: *(-?\d+)", _job_text(job))
                 options["seed"] = job.get("seed", 0) if isinstance(job, dict) else int(stated[1]) if stated else 0
             training = [share.get("train") if isinstance(share, dict) else share for share in given]
-            model = simulation.model = _Model(trainer, operator.index(options["seed"]), training)
+            model = trainer if isinstance(trainer, _Model) else _Model(trainer, operator.index(options["seed"]), training)
+            simulation.model = model
             digest = hashlib.sha256()
             if out:
                 modules = {"__main__", type(model.trainer).__module__, type(model.first).__module__} - {"builtins"}
