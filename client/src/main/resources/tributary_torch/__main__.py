@@ -340,8 +340,8 @@ class Engine:
         mu, bound = self.local["proximal-mu"], self.local["gradient-clipping-norm"]
         start = [value.to(self.device) for value in old] if mu else []
         correction = []
-        if "correction" in self.task:
-            correction = read(self.task["correction"]).to(self.device).split([weight.numel() for weight in self.trained])
+        if "correction" in order:
+            correction = read(order["correction"]).to(self.device).split([weight.numel() for weight in self.trained])
 
         def require_finite(done):
             if not math.isfinite(total.item()):

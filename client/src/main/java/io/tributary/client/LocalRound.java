@@ -53,6 +53,7 @@ final class LocalRound implements Algorithm.Site {
   private Map<String, Double> metrics;
   private long examples;
   private int passes;
+  private long steps;
 
   /** The offered values are the round's model, perhaps followed by the coordinator's vector. */
   LocalRound(
@@ -64,6 +65,7 @@ final class LocalRound implements Algorithm.Site {
     this.round = order.id().round();
     this.trainer = trainer;
     this.control = control;
+    this.steps = terms.plan().steps();
     int count = layout.parameterCount();
     this.weights = offered.length == count ? offered : Arrays.copyOf(offered, count);
     this.serverVector =
@@ -102,6 +104,9 @@ final class LocalRound implements Algorithm.Site {
               });
     }
     float[] values = algorithm.train(this);
+    if (note.isPresent() && job.correctsExternally()) {
+      note = OptionalDouble.of(algorithm.note(this)); // only now are the trainer's steps known
+    }
     control.checkNotCancelled();
     if (personal) {
       float[] moved = layout.withTrainableValues(new float[0], values);
@@ -136,7 +141,7 @@ final class LocalRound implements Algorithm.Site {
 
   @Override
   public long steps() {
-    return terms.plan().steps();
+    return steps;
   }
 
   @Override
@@ -164,12 +169,26 @@ final class LocalRound implements Algorithm.Site {
             correction);
     metrics = update.metrics();
     examples = update.exampleCount();
+    if (job.correctsExternally()) {
+      steps = correctedSteps();
+    }
     if (update.delta().length != layout.trainableCount()) {
       throw new IllegalStateException(
           "the trainer gave %s values but the layout has %s trainable ones"
               .formatted(update.delta().length, layout.trainableCount()));
     }
     return update.delta();
+  }
+
+  /** A trainer that knows nothing of corrections would do FedAvg under another name. */
+  private long correctedSteps() {
+    double said = metrics.getOrDefault(LocalUpdate.CORRECTED_STEPS, 0.0);
+    if (said < 1 || said != (int) said) {
+      throw new TaskRefusedException(
+          "algorithm.name is %s but this site's trainer has not corrected its gradients: its metric %s is %s but must be a whole number, 1 or more"
+              .formatted(job.algorithmUsed().name(), LocalUpdate.CORRECTED_STEPS, said));
+    }
+    return (long) said;
   }
 
   @Override

@@ -32,6 +32,7 @@ record SiteVersion(List<String> capabilities) {
                     job.masksUpdates() ? Caller.MASKED_SUMS : null,
                     job.analysis() != null ? Caller.ANALYSES : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
+                    job.correctsExternally() ? Caller.CORRECTIONS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     needsPeft(job.model()) ? Caller.PEFT : null,
                     job.model().external() != null && job.model().external().settings() != null

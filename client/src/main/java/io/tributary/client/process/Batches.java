@@ -35,7 +35,7 @@ import java.util.stream.IntStream;
  * them for the site's own engine, and go through a pipe: no example is written to a disk.
  */
 final class Batches {
-  private static final String CORRECTION = "correction.f32";
+
   private static final String ANSWERS = "answers.f32";
 
   /** Most batches, and most bytes, that wait in the process; two batches always may. */
@@ -54,16 +54,10 @@ final class Batches {
    *
    * @param frequencies of rotary positions; empty without them
    * @param examples what its answer must count
-   * @param correction the file with the algorithm's correction, or null
    * @param answers the file to which an evaluation writes, or null
    */
   record Plan(
-      ModelConfig model,
-      List<Double> frequencies,
-      long examples,
-      long batches,
-      String correction,
-      String answers) {}
+      ModelConfig model, List<Double> frequencies, long examples, long batches, String answers) {}
 
   /** Makes the next batch, of so many examples. */
   private interface Source {
@@ -72,7 +66,7 @@ final class Batches {
 
   private final ModelConfig model;
   private final int size;
-  private final float[] correction;
+
   private final boolean evaluates;
   private final Source source;
   private final long examples;
@@ -87,7 +81,7 @@ final class Batches {
     LocalTraining local = task.job().local();
     model = task.job().modelConfig();
     size = local.batchSize();
-    correction = task.correction();
+
     evaluates = false;
     if (model instanceof TableConfig pictures) {
       ScaledRows rows = data.trainingRows(task.job(), pictures);
@@ -118,7 +112,7 @@ final class Batches {
   Batches(ModelTrainer data, JobSpec job) {
     model = job.modelConfig();
     size = job.local().batchSize();
-    correction = null;
+
     evaluates = true;
     if (model instanceof TableConfig pictures) {
       ScaledRows rows = data.heldOutRows(job);
@@ -171,9 +165,7 @@ final class Batches {
 
   /** Puts the files of this task down, and names them. */
   Plan plan(Path exchange) throws IOException {
-    if (correction != null) {
-      new ExchangeFile(exchange.resolve(CORRECTION)).write(correction);
-    }
+
     if (evaluates) {
       new ExchangeFile(exchange.resolve(ANSWERS)).spoil(answerCount());
     }
@@ -188,7 +180,6 @@ final class Batches {
         frequencies,
         examples,
         count(),
-        correction == null ? null : exchange.resolve(CORRECTION).toString(),
         evaluates ? exchange.resolve(ANSWERS).toString() : null);
   }
 

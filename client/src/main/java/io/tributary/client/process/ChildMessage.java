@@ -69,8 +69,10 @@ record ChildMessage(
    * @param noisy whether it adds the noise of a simulated site; else absent
    * @param opaque whether it counts its examples only in its answers, and is silent until then;
    *     else absent
+   * @param corrects whether it adds an algorithm's correction to its gradients; else absent
    */
-  record Planned(Long examples, Long steps, Long heldOut, Boolean noisy, Boolean opaque) {
+  record Planned(
+      Long examples, Long steps, Long heldOut, Boolean noisy, Boolean opaque, Boolean corrects) {
     Planned {
       require("planned.examples", examples, 1);
       require("planned.steps", steps, 1);

@@ -69,8 +69,9 @@ record ParentMessage(String key, Object value) {
    * @param round from 1
    * @param seed of batches, 0 to 2^53 - 1: the same whenever this round is trained here
    * @param learningRate of this round
+   * @param correction the file with what is added to every gradient; null for none
    */
-  record Train(int round, long seed, double learningRate) {}
+  record Train(int round, long seed, double learningRate, String correction) {}
 
   /**
    * An evaluation.
@@ -101,9 +102,10 @@ record ParentMessage(String key, Object value) {
             engine));
   }
 
-  static ParentMessage train(TrainingTask task) {
+  static ParentMessage train(TrainingTask task, String correction) {
     long seed = task.batchSeed() >>> (Long.SIZE - SEED_BITS);
-    return new ParentMessage("train", new Train(task.round(), seed, task.learningRate()));
+    return new ParentMessage(
+        "train", new Train(task.round(), seed, task.learningRate(), correction));
   }
 
   static ParentMessage evaluate(EvaluationTask task) {

@@ -138,7 +138,7 @@ public final class ProcessTrainer implements LocalTrainer {
           update.spoil(count);
           ChildMessage.Trained trained =
               ask(
-                  ParentMessage.train(task),
+                  ParentMessage.train(task, correction(task)),
                   "trained",
                   ChildMessage::trained,
                   limits.taskMillis(),
@@ -150,8 +150,9 @@ public final class ProcessTrainer implements LocalTrainer {
                     .formatted(trained.examples(), expected.exampleCount()));
           }
           // The weights are this trainer's own and on the disk: their place is warm and free.
-          // An algorithm with state reads them again, and runs only where the site sends batches.
-          boolean free = batches == null && count == task.weights().length;
+          // An algorithm with state reads them again.
+          boolean free =
+              batches == null && !task.job().correctsExternally() && count == task.weights().length;
           float[] delta = free ? task.weights() : new float[count];
           update.read(delta);
           return new LocalUpdate(delta, trained.examples(), trained.metrics());
@@ -281,6 +282,16 @@ public final class ProcessTrainer implements LocalTrainer {
     }
   }
 
+  /** Puts the task's correction down, and names its file; null if it has none. */
+  private String correction(TrainingTask task) throws IOException {
+    if (task.correction() == null) {
+      return null;
+    }
+    ExchangeFile file = new ExchangeFile(exchange.resolve("correction.f32"));
+    file.write(task.correction());
+    return file.path().toString();
+  }
+
   /** Has the process plan the job, if it has not, and puts the parameters down. */
   private LocalPlan prepared(JobSpec job, float[] weights, TaskControl control) throws IOException {
     if (child == null || !child.alive() || !job.equals(planned)) {
@@ -305,6 +316,11 @@ public final class ProcessTrainer implements LocalTrainer {
           if (site != null && site.noise() != null && !Boolean.TRUE.equals(said.noisy())) {
             throw new TaskRefusedException(
                 "its trainer does not add the noise of --partition noise:S, as docs/reference/trainer-protocol.md asks");
+          }
+          if (job.correctsExternally() && !Boolean.TRUE.equals(said.corrects())) {
+            throw new TaskRefusedException(
+                "algorithm.name is %s but this site's trainer does not correct its gradients: use a PyTorch trainer with the installed Python package, or see docs/reference/trainer-protocol.md"
+                    .formatted(job.algorithmUsed().name()));
           }
           planned = job;
           plan =

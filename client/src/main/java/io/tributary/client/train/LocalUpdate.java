@@ -11,6 +11,13 @@ import java.util.Map;
  */
 @SuppressWarnings("ArrayRecordComponent") // a record of one big array, never compared
 public record LocalUpdate(float[] delta, long exampleCount, Map<String, Double> metrics) {
+  /**
+   * The metric by which a trainer of {@code model.external} says in how many optimizer steps it
+   * added the task's correction and proximal term. SCAFFOLD, FedDyn and Ditto take no update
+   * without it.
+   */
+  public static final String CORRECTED_STEPS = "corrected-steps";
+
   /** Copies the metrics. */
   public LocalUpdate {
     metrics = Map.copyOf(metrics);

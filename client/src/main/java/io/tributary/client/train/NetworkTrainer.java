@@ -123,6 +123,11 @@ public final class NetworkTrainer implements LocalTrainer {
   @Override
   public LocalPlan plan(JobSpec job) {
     requireProgram(job);
+    if (job.correctsExternally()) {
+      throw new TaskRefusedException(
+          "algorithm.name is %s but this site's network cannot correct its gradients: take a preset, model.network or a PyTorch trainer"
+              .formatted(job.algorithmUsed().name()));
+    }
     if (job.local().proximalMu() > 0) {
       throw new TaskRefusedException(
           ("local.proximal-mu is %s but this site's network trains without a proximal term: leave"

@@ -30,7 +30,7 @@ class ChildMessageTest {
   void readsEveryMessage() throws BrokenProtocolException {
     assertThat(read(GOOD.get(0)).hello()).isEqualTo(new ChildMessage.Hello(1, "numpy"));
     assertThat(read(GOOD.get(1)).planned())
-        .isEqualTo(new ChildMessage.Planned(120L, 40L, 30L, null, null));
+        .isEqualTo(new ChildMessage.Planned(120L, 40L, 30L, null, null, null));
     assertThat(read(GOOD.get(2)).progress()).isEqualTo(new ChildMessage.Progress(3L, 40L));
     assertThat(read(GOOD.get(3)).trained())
         .isEqualTo(new ChildMessage.Trained(120L, Map.of("training-loss", 0.25)));

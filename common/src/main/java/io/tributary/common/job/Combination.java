@@ -94,11 +94,7 @@ record Combination(
           "raise it");
     }
     if (algorithm.needs(Need.SITE_VECTOR)) {
-      forbid(
-          model.external() != null,
-          name,
-          "model.external",
-          "it corrects every gradient, which only Tributary's own models let it do; take a preset or model.network");
+
       forbid(
           personal,
           name,

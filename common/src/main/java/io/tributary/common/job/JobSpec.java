@@ -514,6 +514,11 @@ public record JobSpec(
     return algorithmUsed().needs(need);
   }
 
+  /** Whether a trainer that is not Tributary's must correct its gradients for the algorithm. */
+  public boolean correctsExternally() {
+    return model.external() != null && needs(Need.SITE_VECTOR);
+  }
+
   /** Whether each site ends with a model of its own. */
   public boolean hasOwnModels() {
     return model.personal() != null || needs(Need.OWN_MODEL);

@@ -36,6 +36,9 @@ public record Caller(
    */
   public static final String PEFT = "peft/1";
 
+  /** The same for SCAFFOLD, FedDyn or Ditto with {@code model.external}. */
+  public static final String CORRECTIONS = "external-corrections/1";
+
   /** The same for a base model with a chat format. */
   public static final String CHAT = "chat/1";
 
@@ -65,6 +68,7 @@ public record Caller(
           ANALYSES,
           BASE_MODELS,
           CHAT,
+          CORRECTIONS,
           TEXT_TASKS,
           PEFT,
           TRAINER_SETTINGS,
@@ -87,6 +91,7 @@ public record Caller(
           ANALYSES,
           BASE_MODELS,
           CHAT,
+          CORRECTIONS,
           TEXT_TASKS,
           PEFT,
           TRAINER_SETTINGS,

@@ -133,7 +133,8 @@ public final class TrainerProcesses implements SimulatedData, AutoCloseable {
     public LocalUpdate train(TrainingTask task, TaskControl control) {
       // All sites share the round's weights, and ProcessTrainer reads the update into its array.
       TrainingTask own =
-          new TrainingTask(task.job(), task.round(), task.site(), task.weights().clone());
+          new TrainingTask(
+              task.job(), task.round(), task.site(), task.weights().clone(), task.correction());
       return ask(task.round(), process -> process.train(own, control));
     }
 
