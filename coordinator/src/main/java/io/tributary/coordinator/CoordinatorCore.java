@@ -1,6 +1,7 @@
 package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.algorithm.FoldHook;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.masks.SiteVerifier;
@@ -68,6 +69,7 @@ public final class CoordinatorCore {
    *     sites accept
    * @param remote of a simulation on a cluster
    * @param test of a simulation
+   * @param foldHook of a simulation
    */
   public record Ports(
       Executor owner,
@@ -79,7 +81,34 @@ public final class CoordinatorCore {
       RandomGenerator random,
       Optional<SiteVerifier> siteVerifier,
       Optional<RemoteSum> remote,
-      Optional<TestData> test) {}
+      Optional<TestData> test,
+      Optional<FoldHook> foldHook) {
+    /** Without a hook. */
+    public Ports(
+        Executor owner,
+        Timer timer,
+        Executor disk,
+        Clock clock,
+        ReceiptSigner signer,
+        CrashPoint crash,
+        RandomGenerator random,
+        Optional<SiteVerifier> siteVerifier,
+        Optional<RemoteSum> remote,
+        Optional<TestData> test) {
+      this(
+          owner,
+          timer,
+          disk,
+          clock,
+          signer,
+          crash,
+          random,
+          siteVerifier,
+          remote,
+          test,
+          Optional.empty());
+    }
+  }
 
   /**
    * What deployments may choose.

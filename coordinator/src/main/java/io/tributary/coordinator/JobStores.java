@@ -98,6 +98,7 @@ final class JobStores {
             ports.crash(),
             options.keepSpools());
     ports.remote().ifPresent(models::sumBy);
+    ports.foldHook().ifPresent(models::foldThrough);
     return new Stores(uploads(row), models);
   }
 

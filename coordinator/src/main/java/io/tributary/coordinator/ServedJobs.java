@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -170,6 +171,9 @@ final class ServedJobs implements Jobs {
     if (job.evaluatesOnTest() && ports.test().isEmpty()) {
       throw UserErrorException.usage(
           "evaluate.on is test, but a coordinator has no data: leave it out and let the sites keep a validation set, or use `tributary simulate --test FILE`");
+    }
+    if (Custom.isIn(job.aggregation(), job.server()) && ports.foldHook().isEmpty()) {
+      throw UserErrorException.usage(Custom.ONLY_SIMULATED);
     }
     ImportedModels.of(home).require(job);
     JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());

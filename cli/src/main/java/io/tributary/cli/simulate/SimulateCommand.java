@@ -12,6 +12,7 @@ import io.tributary.client.data.DataFormat;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.simulation.run.RunOutcome;
 import io.tributary.simulation.run.Scenario;
 import io.tributary.simulation.run.ScenarioRun;
@@ -168,6 +169,9 @@ public final class SimulateCommand extends Verb {
 
   @Option(names = "--stop-with-parent", hidden = true)
   private Long parent;
+
+  @Option(names = "--server-functions", hidden = true)
+  private Path functions;
 
   @Mixin private TableOptions tables;
 
@@ -419,6 +423,7 @@ public final class SimulateCommand extends Verb {
         .threads(threads)
         .precision(precision)
         .initialWeights(initialWeights)
+        .functions(functions == null ? null : ServerFunctions.read(functions))
         .clusterAddress(address);
   }
 

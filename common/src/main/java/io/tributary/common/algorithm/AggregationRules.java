@@ -37,9 +37,9 @@ public record AggregationRules(Aggregator rule) {
     rule = rule == null ? new WeightedMean(null, null) : rule;
   }
 
-  /** Names of all rules. */
+  /** Names of all built-in rules. */
   public static List<String> names() {
-    return List.copyOf(Kinds.of(Aggregator.class).keySet());
+    return Custom.builtIn(Aggregator.class);
   }
 
   /**

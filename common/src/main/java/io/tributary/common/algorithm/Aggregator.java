@@ -32,7 +32,8 @@ import java.util.stream.Stream;
   @JsonSubTypes.Type(name = "geometric-median", value = GeometricMedian.class),
   @JsonSubTypes.Type(name = "krum", value = Krum.class),
   @JsonSubTypes.Type(name = "multi-krum", value = MultiKrum.class),
-  @JsonSubTypes.Type(name = "norm-clipped-mean", value = NormClippedMean.class)
+  @JsonSubTypes.Type(name = "norm-clipped-mean", value = NormClippedMean.class),
+  @JsonSubTypes.Type(name = Custom.NAME, value = Custom.class)
 })
 public interface Aggregator {
   /** Most values of a tile: 256 KiB of floats, 512 KiB of sums. */

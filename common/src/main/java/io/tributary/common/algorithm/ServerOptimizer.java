@@ -18,7 +18,8 @@ import io.tributary.common.config.Kinds;
   @JsonSubTypes.Type(name = "momentum", value = Momentum.class),
   @JsonSubTypes.Type(name = "adam", value = Adam.class),
   @JsonSubTypes.Type(name = "adagrad", value = Adagrad.class),
-  @JsonSubTypes.Type(name = "yogi", value = Yogi.class)
+  @JsonSubTypes.Type(name = "yogi", value = Yogi.class),
+  @JsonSubTypes.Type(name = Custom.NAME, value = Custom.class)
 })
 public interface ServerOptimizer {
   /** The optimizer's name in a job. */

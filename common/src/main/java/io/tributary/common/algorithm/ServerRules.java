@@ -57,9 +57,9 @@ public record ServerRules(
     return new ServerRules(optimizer, null, null, null);
   }
 
-  /** Names of all optimizers. */
+  /** Names of all built-in optimizers. */
   public static List<String> names() {
-    return List.copyOf(Kinds.of(ServerOptimizer.class).keySet());
+    return Custom.builtIn(ServerOptimizer.class);
   }
 
   private static void rate(String key, double value) {

@@ -3,6 +3,7 @@ package io.tributary.coordinator.store;
 import io.tributary.common.algorithm.Aggregator;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.FoldCounts;
+import io.tributary.common.algorithm.FoldHook;
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.ModelAggregator;
 import io.tributary.common.algorithm.ServerStep;
@@ -39,6 +40,7 @@ import java.time.Clock;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -93,6 +95,7 @@ public final class FileModelStore implements ModelStore {
   private volatile String retained = "";
   private volatile RemoteSum remote; // null unless uploads are tickets
 
+  private volatile FoldHook hook = (base, updates, step, own) -> own.write(Optional.empty(), step);
   private FoldCounts counts; // of what was folded last; owned by the lane
   private long analysisChecksum; // likewise
 
@@ -197,6 +200,11 @@ public final class FileModelStore implements ModelStore {
     remote = elsewhere;
   }
 
+  /** Every fold goes through this hook. */
+  public void foldThrough(FoldHook other) {
+    hook = other;
+  }
+
   @Override
   public void retain(String digest) {
     retained = digest;
@@ -253,18 +261,13 @@ public final class FileModelStore implements ModelStore {
                       sum,
                       models.unsealedFile(NEXT));
               counts = sum.counts();
-            } else if (remote != null) {
-              RemoteSum.Sum sum = remote.of(base, updates);
-              fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step(base));
-              counts = sum.counts();
-            } else if (spec.masksUpdates()) {
-              MaskedSum sum =
-                  JobMasks.sum(
-                      ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
-              fold.apply(base.weights(), sum, models.unsealedFile(NEXT), step(base));
-              counts = sum.counts();
             } else {
-              counts = fold.fold(base.weights(), updates, models.unsealedFile(NEXT), step(base));
+              counts =
+                  hook.around(
+                      base.weights(),
+                      updates,
+                      step(base),
+                      (sum, step) -> write(base, updates, sum, step));
             }
             crash.reached(CrashMoment.UPDATES_FOLDED);
           } finally {
@@ -273,6 +276,28 @@ public final class FileModelStore implements ModelStore {
             ledger.head(job.runId()).ifPresent(this::requireSound);
           }
         });
+  }
+
+  private FoldCounts write(
+      ModelReference base,
+      List<FoldInput> updates,
+      Optional<ModelAggregator.Aggregate> given,
+      ServerStep step)
+      throws IOException {
+    RemoteSum.Sum sum;
+    if (given.isPresent()) {
+      sum = new RemoteSum.Sum(given.get(), new FoldCounts(1, Map.of())); // it need not be a mean
+    } else if (remote != null) {
+      sum = remote.of(base, updates);
+    } else if (spec.masksUpdates()) {
+      MaskedSum masked =
+          JobMasks.sum(ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
+      sum = new RemoteSum.Sum(masked, masked.counts());
+    } else {
+      return fold.fold(base.weights(), updates, models.unsealedFile(NEXT), step);
+    }
+    fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step);
+    return sum.counts();
   }
 
   /** From the state that the ledger names, so that a round folded again gives the same bits. */

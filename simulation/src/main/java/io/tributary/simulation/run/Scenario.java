@@ -6,6 +6,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
+import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.simulation.virtual.Cluster;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.network.NetworkKind;
@@ -46,6 +47,7 @@ public final class Scenario {
   @Nullable Path network;
   NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
   @Nullable List<String> trainer;
+  @Nullable ServerFunctions functions;
   @Nullable String clusterAddress;
   @Nullable BuiltInTexts builtIn;
   @Nullable List<String> spelling;
@@ -175,6 +177,12 @@ public final class Scenario {
   /** The command of a trainer in any language. */
   public Scenario trainer(@Nullable List<String> trainer) {
     this.trainer = trainer;
+    return this;
+  }
+
+  /** The user's own aggregation rule, server step or observer. */
+  public Scenario functions(@Nullable ServerFunctions functions) {
+    this.functions = functions;
     return this;
   }
 

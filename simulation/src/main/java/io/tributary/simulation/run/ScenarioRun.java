@@ -117,7 +117,7 @@ public final class ScenarioRun {
             scenario.cohort,
             scenario.quorum);
     return new SimulationOptions(
-        fitted,
+        scenario.functions == null ? fitted : scenario.functions.into(fitted),
         rows == null ? data.runningText() : rows,
         data.name(rows == null),
         sites,
@@ -131,7 +131,8 @@ public final class ScenarioRun {
         scenario.initialWeights,
         null,
         false,
-        scenario.precision);
+        scenario.precision,
+        scenario.functions);
   }
 
   private RunOutcome simulate(
@@ -149,6 +150,9 @@ public final class ScenarioRun {
     Require.that(
         cluster.isEmpty() || workers == null,
         "a cluster's cores are its workers: leave out --workers");
+    Require.that(
+        cluster.isEmpty() || scenario.functions == null,
+        "a cluster adds the updates itself: leave out aggregate=, server_step= and on_updates=");
     if (cluster.isEmpty()) {
       Workers.requireRoom(options.job(), options.workers());
     }

@@ -38,6 +38,7 @@ import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.simulation.custom.CustomFold;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -237,7 +238,9 @@ public final class Simulation {
                       : Optional.empty(),
                   driver.map(RemoteSum.class::cast),
                   Optional.ofNullable(options.test())
-                      .map(rows -> model -> new TestRows(job, rows).judge(model, workers))));
+                      .map(rows -> model -> new TestRows(job, rows).judge(model, workers)),
+                  Optional.ofNullable(options.functions())
+                      .map(functions -> new CustomFold(functions, job, ledger))));
       fleet[0] =
           new VirtualFleet(
               options,

@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
+import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.table.ScaledRows;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import java.util.SortedMap;
  * @param test rows that no site has, for a job with {@code evaluate.on: test}; or null
  * @param keepSpools whether the coordinator keeps the updates of published rounds
  * @param precision as {@code training.precision} of a deployed site
+ * @param functions of the user, which take part in every fold; or null
  */
 public record SimulationOptions(
     JobSpec job,
@@ -47,7 +49,8 @@ public record SimulationOptions(
     Path initialWeights,
     ScaledRows test,
     boolean keepSpools,
-    String precision) {
+    String precision,
+    ServerFunctions functions) {
   /** With the precision that suits the processor. */
   public SimulationOptions(
       JobSpec job,
@@ -79,7 +82,8 @@ public record SimulationOptions(
         initialWeights,
         test,
         keepSpools,
-        Precision.AUTO.toString());
+        Precision.AUTO.toString(),
+        null);
   }
 
   /**

@@ -1,0 +1,74 @@
+package io.tributary.simulation.custom;
+
+import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.algorithm.Custom;
+import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The functions that were passed to {@code tributary.simulate}, by their names; null for none.
+ *
+ * @param directory through which they are called: see {@link FunctionCalls}
+ */
+public record ServerFunctions(
+    String directory,
+    @Nullable String aggregate,
+    @Nullable String serverStep,
+    @Nullable String onUpdates) {
+  /** Reads the file that the Python package writes. */
+  public static ServerFunctions read(Path file) {
+    return ConfigReader.readJson(
+        ConfigReader.bytesOf(file), ServerFunctions.class, file.toString());
+  }
+
+  boolean seeUpdates() {
+    return aggregate != null || onUpdates != null;
+  }
+
+  /**
+   * The job that names these functions as its rule and its server optimizer.
+   *
+   * @throws UserErrorException if the job states something that they would undo
+   */
+  public JobSpec into(JobSpec job) {
+    refuse(Custom.isIn(job.aggregation(), job.server()), Custom.ONLY_SIMULATED);
+    refuse(
+        job.analysis() != null,
+        "an analysis has no updates: leave out aggregate=, server_step= and on_updates=");
+    refuse(
+        seeUpdates() && job.masksUpdates(),
+        "aggregate= and on_updates= need single updates, and secure aggregation (privacy.masked) hides them: leave one of them out. server_step= works, because it sees only the mean");
+    JobSpec named = job;
+    if (aggregate != null) {
+      refuse(
+          job.needs(Algorithm.Need.NOTE) || job.needs(Algorithm.Need.PLAIN_MEAN),
+          "aggregate= does not go with algorithm.name "
+              + job.algorithmUsed().name()
+              + ", which weighs the updates itself: leave one of them out");
+      refuse(
+          !List.of(AggregationRules.DEFAULT, AggregationRules.UNBOUNDED)
+              .contains(job.aggregation()),
+          "the job states aggregation, and aggregate= would replace it: leave one of them out");
+      named = named.withAggregation(new AggregationRules(new Custom(aggregate)));
+    }
+    if (serverStep != null) {
+      refuse(
+          !job.server().equals(ServerRules.DEFAULT),
+          "the job states server, and server_step= would replace it: leave one of them out");
+      named = named.withServer(ServerRules.of(new Custom(serverStep)));
+    }
+    return named;
+  }
+
+  private static void refuse(boolean stated, String why) {
+    if (stated) {
+      throw UserErrorException.usage(why);
+    }
+  }
+}

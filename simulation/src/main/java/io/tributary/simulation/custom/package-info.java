@@ -1,0 +1,2 @@
+/** Aggregation rules and server steps that the caller of a simulation computes, in Python. */
+package io.tributary.simulation.custom;
