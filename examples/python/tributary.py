@@ -44,13 +44,15 @@ import urllib.parse
 import warnings
 from pathlib import Path
 
-__all__ = ["simulate", "serve", "save", "Federation", "Run", "Task", "Error", "TrainerError", "Refused"]
+__all__ = ["simulate", "serve", "save", "Federation", "Run", "Task", "Error", "TrainerError", "ServerError", "Refused"]
 
 _ANSWER_SECONDS = 20  # of a coordinator
 _AWAY_SECONDS = 120  # for which `follow` waits for a coordinator that restarts
 _MOST_CLASSES = 2000  # more labels are dealt as numbers: by their tenths
 _MOST_WORKERS = 256
 _MOST_SHARED_BYTES = 64 << 20  # of a round's updates in shared memory
+_IS_COPY = not __name__.endswith("tributary._core")
+_NEEDS_PACKAGE = "needs the installed package, and this is the one-file copy: see docs/how-to/installing.md"
 
 
 class Error(Exception):
@@ -63,6 +65,14 @@ class TrainerError(Error):
     def __init__(self, message, site=None, round=None):
         super().__init__(message)
         self.site, self.round = site, round
+
+
+class ServerError(Error):
+    """An aggregation rule, a server step or an observer failed. The text has its own traceback; `round` says when."""
+
+    def __init__(self, message: str, round: "int | None" = None):
+        super().__init__(message)
+        self.round = round
 
 
 class Refused(Exception):
@@ -347,6 +357,12 @@ def _noisy(data, deviation, random):
     return (x, *data[1:]) if isinstance(data, tuple) else x
 
 
+def _correcting_algorithm(job):
+    """The name of the job's algorithm, if it corrects gradients by what the site keeps."""
+    name = job.get("algorithm", {}).get("name")
+    return name if name in ("scaffold", "feddyn", "ditto") else None
+
+
 class Task:
     """One training at one site: `site`, `round`, `seed`, `learning_rate`, `batch_size`, `steps`, and the whole `job`."""
 
@@ -354,6 +370,17 @@ class Task:
         self.site, self.job, self.steps, self.batch_size = site, job, steps, job["local"]["batch-size"]
         self.round, self.seed, self.learning_rate = order["round"], order["seed"], order["learning-rate"]
         self._data, self._progress, self._single_rows = data, progress, single_rows
+        self._correction = None
+
+    def correct(self, model: object, gradients: object = None) -> None:
+        """Adds the term of FedProx, SCAFFOLD, FedDyn or Ditto to a Module's gradients, or to a dict of gradients.
+
+        Call it once before each step, unless a torch optimizer steps: that does it for you.
+        """
+        if self._correction:
+            self._correction.by_hand(model, gradients)
+        elif self.job["local"].get("proximal-mu"):
+            raise Error(f"task.correct {_NEEDS_PACKAGE}")
 
     def _epoch(self, rows):
         batches = [rows[at : at + self.batch_size] for at in range(0, len(rows), self.batch_size)]
@@ -433,7 +460,23 @@ class _Pipes:
         if not count or not _count(self.held_out):
             raise Refused("a site needs examples to train on, and others to evaluate")
         self.steps = local.get("steps") or local["epochs"] * math.ceil(count / local["batch-size"])
-        return "planned", {"examples": count, "steps": self.steps, "held-out": _count(self.held_out), **noise}
+        planned = {"examples": count, "steps": self.steps, "held-out": _count(self.held_out), **noise}
+        if algorithm := _correcting_algorithm(self.job):
+            if _IS_COPY:
+                raise Refused(f"{algorithm} {_NEEDS_PACKAGE}")
+            planned["corrects"] = True
+        return "planned", planned
+
+    def correction(self, order, model, old):
+        """What the job adds to the gradients of this task, if anything."""
+        if not self.job["local"].get("proximal-mu") and not _correcting_algorithm(self.job):
+            return None
+        if _IS_COPY:
+            warnings.warn(f"train() must add FedProx's term itself: adding it for you {_NEEDS_PACKAGE}", stacklevel=1)
+            return None
+        from ._correction import Correction
+
+        return Correction(self, order, model, old)
 
     def parameters(self):
         return _unflatten(_numpy().fromfile(self.files["parameters"], "<f4"), self.tensors)
@@ -443,8 +486,11 @@ class _Pipes:
         model = self.model.holding(old, training=True)
         _seed(order["seed"])
         task = Task(self.site, self.job, order, self.training, self.steps, self.progress, self.model.takes_one_row())
+        if correction := self.correction(order, model, old):
+            task.job, task._correction = correction.job, correction
         try:
-            loss = self.model.trainer.train(model, self.training, task)
+            with correction.applied() if correction else contextlib.nullcontext():
+                loss = self.model.trainer.train(model, self.training, task)
         except ValueError as failure:
             if "more than 1 value per channel" not in str(failure):
                 raise
@@ -461,6 +507,7 @@ class _Pipes:
                 update.write((new[name] - old[name]).tobytes())
         self.heard(self.site, self.round, None)
         metrics = {} if loss is None else {"training-loss": _numbers("train", loss)["loss"]}
+        metrics.update(correction.metrics(new) if correction else {})
         return "trained", {"examples": _count(self.training), "metrics": metrics}
 
     def evaluate(self, order):
@@ -559,6 +606,8 @@ def _job_text(job, model=None, **defaults):
         defaults["local"] = {"learning-rate": 0.1, "batch-size": 32}
         if "steps" not in job.get("local", {}):
             defaults["local"]["epochs"] = 1
+        if isinstance(job.get("algorithm"), dict) and _correcting_algorithm(job) == "scaffold":
+            defaults["local"]["optimizer"] = "sgd"
         job["model"] = {**job.get("model", {}), **model}
     for key, default in defaults.items():
         stated = job.setdefault(key, default)
@@ -592,6 +641,11 @@ def _site_rows(record, own):
     ]
 
 
+def _update_row(record, site):
+    row = {"round": record["round"], "site": site["site"], "state": site["state"], "examples": site.get("weight")}
+    return {**row, "training_loss": site.get("metrics", {}).get("training-loss")}
+
+
 def _row(record, own):
     states = [site["state"] for site in record["sites"]]
     row = {"round": record["round"], "updates": states.count("folded"), "dropped": states.count("dropped")}
@@ -623,7 +677,7 @@ class Run:
 
     rounds: a dict for each round, from 0. by_site: a dict for each site and round. records: all that the
     coordinator wrote down. digest: SHA-256 of the model. model: the trainer's own, trained (of `simulate`).
-    statistics: a dict for each column, of `objective: statistics`.
+    statistics: a dict for each column, of `objective: statistics`. updates: a dict for each round and selected site.
     """
 
     def __init__(self, records, own, digest, fetch):
@@ -632,6 +686,10 @@ class Run:
         self.rounds = [_row(record, own) for record in records if record["outcome"] != "aborted"]
         self.by_site = [row for record in records for row in _site_rows(record, own)]
 
+    @property
+    def updates(self):
+        return [_update_row(r, site) for r in self.records if r["outcome"] != "aborted" for site in r["sites"]]
+
     def __getitem__(self, column):
         """One column of `rounds` as a list: run["loss"]."""
         columns = {name: None for row in self.rounds for name in row}
@@ -639,14 +697,14 @@ class Run:
             raise KeyError(f"{column!r} is none of {', '.join(columns)}")
         return [row.get(column) for row in self.rounds]
 
-    def frame(self, by_site=False):
-        """`rounds`, or `by_site`, as a data frame. Without pandas it is the plain list."""
-        rows = self.by_site if by_site else self.rounds
+    def frame(self, by_site=False, updates=False):
+        """`rounds`, `by_site` or `updates` as a data frame. Without pandas it is the plain list."""
+        rows = self.updates if updates else self.by_site if by_site else self.rounds
         try:
             import pandas
         except ImportError:
             return rows
-        index = ["round", "site"] if by_site else ["round"]
+        index = ["round", "site"] if by_site or updates else ["round"]
         return pandas.DataFrame(rows, columns=None if rows else index).set_index(index)
 
     @functools.cached_property
@@ -913,6 +971,20 @@ class _Simulation:
         self.resumed = (self.out / "rounds.jsonl").exists()
         self.done = memoryview(mmap.mmap(-1, 8 * _MOST_WORKERS)).cast("q")  # tasks of each worker
         self.records, self.own, self.read = [], {}, {}
+        self.server = None  # calls the user's aggregate, server_step and on_updates
+
+    def goes_on(self, millis=0):
+        """Whether Tributary still runs after so long. Its calls of the user's functions are answered."""
+        if self.server:
+            self.server.serve(millis)
+        else:
+            time.sleep(millis / 1000)
+        return self.java.poll() is None
+
+    def receive(self, incoming):
+        if self.server and self.java:  # the caller's process is the only worker
+            self.server.serve(until_readable=incoming)
+        return os.read(incoming, 1 << 16)
 
     def deal(self, sites, data, labels, options):
         """Tributary deals rows by a table of their labels or sites. The data itself stays in this process."""
@@ -977,7 +1049,7 @@ class _Simulation:
                 waiting = select.poll()
                 waiting.register(incoming, select.POLLIN)
                 pipes = getattr(self.model, "pipes", _Pipes)(
-                    lambda wait: os.read(incoming, 1 << 16) if wait else waiting.poll(0),
+                    lambda wait: self.receive(incoming) if wait else waiting.poll(0),
                     outgoing,
                     self.model,
                     self.shares,
@@ -985,6 +1057,8 @@ class _Simulation:
                 )
                 try:
                     pipes.serve("python")
+                except ServerError:
+                    raise
                 except (Exception, SystemExit) as failure:
                     told = traceback.TracebackException.from_exception(failure)
                     told.stack[:] = [frame for frame in told.stack if frame.filename != __file__]
@@ -1088,9 +1162,9 @@ class _Simulation:
             undo.callback(shower.join)
             undo.callback(over.set)
             if self.model and not self.forks:
-                failure = self.work(listener, 0, lambda: self.java.poll() is None)
-            while not (self.scratch / "failure").exists() and self.java.poll() is None:
-                time.sleep(0.02)
+                failure = self.work(listener, 0, self.goes_on)
+            while not (self.scratch / "failure").exists() and self.goes_on(20):
+                pass
         if (self.scratch / "failure").exists():
             error = TrainerError(*json.loads((self.scratch / "failure").read_text()))
             raise error.with_traceback(failure and failure.__traceback__)  # for a debugger
@@ -1108,6 +1182,11 @@ class _Simulation:
             text = re.sub(re.escape(str(self.scratch / "job")) + r"(, line \d+|:\d+)?", "the job", text)
             text = re.sub(
                 r"job\.model\.external\.program is \w+ but was \w+ there", "the trainer or the data differ", text
+            )
+            text = re.sub(
+                r"(job\.\w+\.function is [^;]*? there(; )?)+",
+                "the code, settings or first state of your functions differ (an object that has run is no longer new)",
+                text,
             )
             text = re.sub(r"(?<![\w'])--([a-z-]+)", lambda option: option[1].replace("-", "_") + "=", text)
             raise Error(text if self.java.returncode > 0 else "tributary was killed. With out=, the same call goes on")
@@ -1154,6 +1233,11 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
     labels   what a partition by classes deals by. Default: the last part of the data.
     out      a directory for report, rounds and model. After a kill the same call goes on.
     options  those of `tributary simulate`: partition="dirichlet:0.3", dropout=0.1, cohort=10, seed=1, workers=2.
+
+    These keywords take your own functions (docs/how-to/new-algorithm.md):
+    on_updates(updates)           sees each site's update: site, examples, loss, vector, arrays.
+    aggregate(updates)            returns the one update that they become.
+    server_step(weights, update)  returns the new weights.
     """
     if not hasattr(os, "fork"):
         raise Error("simulate needs Linux or macOS: on Windows, use WSL")
@@ -1169,6 +1253,15 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
         raise Error(f"there are {options['sites']} sites, but a federation needs at least 1")
     with _scratch(tempfile.gettempdir()) as scratch, contextlib.ExitStack() as undo:
         simulation, block = _Simulation(Path(scratch), out, quiet), None
+        functions = {name: options.pop(name, None) for name in ("on_updates", "aggregate", "server_step")}
+        if functions := {name: function for name, function in functions.items() if function is not None}:
+            if _IS_COPY:
+                raise Error(f"{min(functions)}= {_NEEDS_PACKAGE}")
+            undo.enter_context(_repeatable(options["threads"]))
+            from ._server import Server
+
+            simulation.server = Server(functions, Path(scratch), simulation.out if out else None, undo)
+            options["server_functions"] = simulation.server.description
         if trainer is None:
             if not isinstance(data, (str, os.PathLike, type(None))) or isinstance(sites, (dict, list)):
                 raise Error("trainer= is missing. Without one, data= names a file or a directory")
@@ -1202,7 +1295,8 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
                     simulation.out = Path(undo.enter_context(_scratch("/dev/shm")))
             options["initial_weights"] = Path(scratch, "first")
             first = model.save(options["initial_weights"], digest.hexdigest())
-            block = {"external": model.layout(digest.hexdigest(), job), "initial-weights": first}
+            stepped = {"server": {}} if "server_step" in functions else job  # its buffers are marked
+            block = {"external": model.layout(digest.hexdigest(), stepped), "initial-weights": first}
         options["job"] = Path(scratch, "job")
         cohort = {"cohort": options["sites"]} if "sites" in options else {}
         options["job"].write_text(_job_text(job, block, name="simulation", rounds=10, round=cohort), encoding="utf-8")

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING
 from . import _core
 from ._core import *
 from ._core import __all__ as __all__
+from .updates import Context as Context
+from .updates import Update as Update
 
 __doc__ = _core.__doc__
 

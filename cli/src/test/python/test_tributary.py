@@ -62,6 +62,12 @@ class Case(unittest.TestCase):
 
 
 class Quick(Case):
+    def test_the_one_file_says_what_needs_the_package(self):
+        with self.assertRaisesRegex(tributary.Error, "aggregate= needs the installed package"):
+            simulate(aggregate=max)
+        with self.assertRaisesRegex(tributary.Error, "ditto needs the installed package"):
+            tributary.simulate({"algorithm": {"name": "ditto"}}, 2, Line, data=(X, Y), quiet=True)
+
     def test_the_model_is_the_weighted_mean_by_hand(self):
         class Shift(Line):
             def model(self):

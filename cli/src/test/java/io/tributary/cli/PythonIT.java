@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests of tributary.py, and the notebook, against the distribution. */
 @Timeout(600)
@@ -23,6 +24,10 @@ class PythonIT {
   @TempDir Path directory;
 
   private String python(String needs, String... words) throws Exception {
+    return python(EXAMPLES, needs, words);
+  }
+
+  private String python(Path tributary, String needs, String... words) throws Exception {
     ProcessBuilder builder =
         new ProcessBuilder(
                 Stream.concat(Stream.of(TrainersIT.python(needs), "-m"), Stream.of(words)).toList())
@@ -34,7 +39,7 @@ class PythonIT {
         .putAll(
             Map.of(
                 "PYTHONPATH",
-                EXAMPLES.toString(),
+                tributary.toString(),
                 "TRIBUTARY",
                 System.getProperty("tributary.dist") + "/bin/tributary"));
     Process process = builder.start();
@@ -63,6 +68,12 @@ class PythonIT {
   @Test
   void modulesOfEveryKindAreTrainedRightly() throws Exception {
     python("torch", "unittest", "test_modules");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"test_server_functions", "test_corrections"})
+  void thePackageRunsNewAndPublishedAlgorithms(String tests) throws Exception {
+    python(Path.of("../python").toRealPath(), "torch, pandas", "unittest", tests);
   }
 
   @Test

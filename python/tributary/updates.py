@@ -1,0 +1,82 @@
+"""What an aggregation rule and a server step are given: docs/how-to/new-algorithm.md."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from . import _core
+
+if TYPE_CHECKING:
+    import numpy as np
+    from numpy.typing import NDArray
+
+    Vector = NDArray[np.float32]
+
+
+@dataclass(frozen=True, eq=False)
+class Update:
+    """A site's new weights minus the round's, as the coordinator received them.
+
+    `arrays` are views of `vector`. `loss` is the training loss, if the site sent one.
+    """
+
+    site: str
+    round: int
+    examples: int
+    loss: float | None
+    vector: Vector = field(repr=False)
+    arrays: dict[str, Vector] = field(repr=False)
+
+
+@dataclass(frozen=True, eq=False)
+class Context:
+    """The round at hand. `weights` is its model, and `state` lasts from round to round."""
+
+    round: int
+    rounds: int
+    state: dict[Any, Any] = field(repr=False)
+    weights: Vector = field(repr=False)
+    shapes: dict[str, tuple[int, ...]] = field(repr=False)
+
+    def arrays(self, vector: Vector) -> dict[str, Vector]:
+        """Views of a flat vector, by the tensors' names."""
+        tensors = [{"name": name, "shape": shape} for name, shape in self.shapes.items()]
+        return dict(_core._unflatten(vector, tensors))
+
+    def vector(self, values: object) -> Vector:
+        """Checks a flat vector, arrays by name or an `Update`, and gives it as a flat vector."""
+        import numpy as np
+
+        if isinstance(values, Update):
+            values = values.arrays
+        if isinstance(values, Mapping):
+            if missing := [name for name in self.shapes if name not in values]:
+                raise _core.Error(f"the dict lacks {missing[0]}: give an array for each tensor")
+            if unknown := [name for name in values if name not in self.shapes]:
+                raise _core.Error(f"the dict has {unknown[0]}, which is none of {list(self.shapes)!r:.200}")
+            vector = np.concatenate([_floats(name, values[name], shape) for name, shape in self.shapes.items()])
+        else:
+            vector = _floats("the vector", values, self.weights.shape)
+        for name, array in self.arrays(vector).items():
+            if not np.isfinite(array).all():
+                raise _core.Error(f"{name} holds NaN or infinity: look for a division by zero, or too long a step")
+        return vector
+
+
+def _floats(name: str, values: Any, shape: tuple[int, ...]) -> Vector:
+    import numpy as np
+
+    if hasattr(values, "detach"):
+        values = (values.float() if values.is_floating_point() else values).detach().cpu()
+    try:
+        array = np.asarray(values)
+    except (ValueError, TypeError, RuntimeError):
+        array = None
+    if array is None or array.dtype.kind not in "fiu":
+        raise _core.Error(f"{name} is {values!r:.80}: give real numbers, as a flat vector or as arrays by name")
+    if (array.shape or (1,)) != shape:
+        raise _core.Error(f"{name} has the shape {array.shape} but must have {shape}")
+    with np.errstate(over="ignore"):
+        return array.astype("<f4").ravel()
