@@ -118,6 +118,8 @@ final class VirtualFleet {
       }
     }
     if (refusals > 0) {
+      // More data does not help a trainer that cannot correct its gradients.
+      boolean ofTrainer = job.correctsExternally() && plans.isEmpty();
       throw new UserErrorException(
           Kind.USAGE,
           refusals
@@ -125,7 +127,9 @@ final class VirtualFleet {
               + sites.size()
               + " sites could not train ("
               + first
-              + "): lower --sites, choose another --partition or give more by --data");
+              + (ofTrainer
+                  ? ")"
+                  : "): lower --sites, choose another --partition or give more by --data"));
     }
     return plans;
   }
