@@ -17,6 +17,7 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.store.HomeBases;
+import io.tributary.coordinator.store.UploadedWeights;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -53,6 +54,8 @@ import java.util.function.Function;
  * POST /v1/jobs/NAME/stop
  * POST /v1/bases             a job's model.base → how much of that file is here
  * POST /v1/bases/DIGEST/bytes/N   a piece of it, from byte N on
+ * POST /v1/weights           a job as text → how much of its model.initial-weights is here
+ * POST /v1/weights/DIGEST/bytes/N   a piece of them, in Base64
  * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name
  * GET  /v1/sites               list of {@link SiteView}: who is connected or ejected
  * POST /v1/sites/NAME/eject    → 200 and its {@link SiteView}
@@ -71,6 +74,7 @@ final class AdminApi {
   private final Sites sites;
   private final AdminServer.Books books;
   private final HomeBases bases;
+  private final UploadedWeights uploads;
   private final Map<BaseModel, CompletableFuture<HomeBases.Upload>> settling =
       new ConcurrentHashMap<>();
 
@@ -79,6 +83,7 @@ final class AdminApi {
     this.sites = sites;
     this.books = books;
     this.bases = new HomeBases(books.home());
+    this.uploads = new UploadedWeights(books.home());
   }
 
   List<Route> routes() {
@@ -110,6 +115,9 @@ final class AdminApi {
             Role.STEWARD),
         Route.action("/v1/bases", call -> settle(base(call.body())), operator),
         Route.upload("/v1/bases/NAME/bytes/N", this::append, operator),
+        Route.action(
+            "/v1/weights", call -> Answer.of(200, uploads.settle(job(call.body()))), operator),
+        Route.upload("/v1/weights/NAME/bytes/N", this::appendWeights, operator),
         Route.action("/v1/check", call -> check(job(call.body())), operator),
         Route.look("/v1/sites", call -> seen(sites.list()), watchers),
         Route.action(
@@ -202,6 +210,10 @@ final class AdminApi {
   private static BaseModel base(InputStream body) throws IOException {
     return ConfigReader.readJson(
         body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1), BaseModel.class, "the base model");
+  }
+
+  private Answer appendWeights(Route.Call call) throws IOException {
+    return Answer.of(200, uploads.append(call.name(), call.number(), call.body().readAllBytes()));
   }
 
   private Answer append(Route.Call call) throws IOException {
