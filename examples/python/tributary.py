@@ -167,9 +167,6 @@ class _Model:
 
     def __init__(self, trainer, seed, shares=()):
         _seed(seed)
-        if hasattr(trainer, "lifespan") or hasattr(trainer, "to_client"):
-            if not callable(getattr(trainer, "model", None)) or not hasattr(trainer, "train"):
-                raise Error("Flower's code needs tributary.flower.trainer(...) around it: see docs/how-to/from-flower.md")
         self.trainer = trainer() if isinstance(trainer, type) else trainer
         for method in ("model(self)", "train(self, model, data, task)", "evaluate(self, model, data)"):
             try:
@@ -549,6 +546,8 @@ def _standard_streams():
 
 def _adapted(trainer):
     """Whether it adapts another framework's code, and so has a _simulate, _serve and _submit of its own."""
+    if type(trainer).__name__ == "ClientApp" or (hasattr(trainer, "to_client") and not hasattr(trainer, "train")):
+        raise Error("Flower's code needs tributary.flower.trainer(...) around it: see docs/how-to/from-flower.md")
     return type(trainer).__module__.startswith("tributary.flower.") and not isinstance(trainer, _Model)
 
 

@@ -1,0 +1,77 @@
+"""Finds an app by its directory, or by MODULE:ATTRIBUTE."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import importlib.machinery
+import operator
+import sys
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import tomli  # Flower brings it
+from flwr.common.config import flatten_dict
+
+from tributary import _core
+
+from ._settings import Config
+
+
+@dataclass(frozen=True)
+class Project:
+    """An app's components are named, not imported: a site needs nothing of the server's side."""
+
+    root: Path
+    client: str
+    server: str | None = None
+    run_config: Config = field(default_factory=dict)
+    sites: int | None = None
+
+    @staticmethod
+    def at(place: str) -> Project:
+        path = Path(place).expanduser().resolve()
+        if ":" in place and not path.exists():
+            return Project(Path.cwd(), place)
+        file = path if path.suffix == ".toml" else path / "pyproject.toml"
+        try:
+            flwr = tomli.loads(file.read_text(encoding="utf-8"))["tool"]["flwr"]
+            components, federations = flwr["app"]["components"], flwr.get("federations", {})
+            sites = federations.get(federations.get("default"), {}).get("options", {}).get("num-supernodes")
+            run_config = flatten_dict(flwr["app"].get("config"))
+            return Project(file.parent, components["clientapp"], components.get("serverapp"), run_config, sites)
+        except (OSError, ValueError) as failure:
+            raise _core.Error(
+                f"{file} cannot be read ({failure}): name a Flower app's directory, or MODULE:ATTRIBUTE"
+            ) from None
+        except (KeyError, TypeError):
+            raise _core.Error(f"{file} is no Flower app's: it lacks tool.flwr.app.components.clientapp") from None
+
+    def load(self, reference: str) -> Any:
+        module, _, attribute = reference.partition(":")
+        self._put_first(module.partition(".")[0])
+        try:
+            with contextlib.redirect_stdout(sys.stderr):  # at a site, standard output belongs to the protocol
+                loaded = importlib.import_module(module)
+        except ModuleNotFoundError as failure:
+            raise _core.Error(
+                f"{reference} cannot be imported in {self.root} ({failure}): check the name, and install the app's"
+                " dependencies"
+            ) from None
+        try:
+            return operator.attrgetter(attribute)(loaded)
+        except AttributeError:
+            raise _core.Error(f"{reference} is not found: {loaded.__file__} has no {attribute!r}") from None
+
+    def _put_first(self, package: str) -> None:
+        """Apps from one template share a package name. Python would hand out the one that it imported first."""
+        if sys.path[:1] != [str(self.root)]:
+            sys.path.insert(0, str(self.root))
+        importlib.invalidate_caches()
+        if importlib.machinery.PathFinder.find_spec(package, [str(self.root)]):
+            loaded = [name for name in sys.modules if name.partition(".")[0] == package]
+            files = filter(None, (getattr(sys.modules[name], "__file__", None) for name in loaded))
+            if not all(Path(file).absolute().is_relative_to(self.root) for file in files):
+                for name in loaded:
+                    del sys.modules[name]
