@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.nio.file.Files;
@@ -28,9 +29,12 @@ class PythonIT {
   }
 
   private String python(Path tributary, String needs, String... words) throws Exception {
+    return run(TrainersIT.python(needs), tributary, words);
+  }
+
+  private String run(String python, Path tributary, String... words) throws Exception {
     ProcessBuilder builder =
-        new ProcessBuilder(
-                Stream.concat(Stream.of(TrainersIT.python(needs), "-m"), Stream.of(words)).toList())
+        new ProcessBuilder(Stream.concat(Stream.of(python, "-m"), Stream.of(words)).toList())
             .directory(new File("src/test/python"))
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("said").toFile());
@@ -40,6 +44,10 @@ class PythonIT {
             Map.of(
                 "PYTHONPATH",
                 tributary.toString(),
+                "FLWR_TELEMETRY_ENABLED",
+                "0",
+                "FLWR_DISABLE_UPDATE_CHECK",
+                "1",
                 "TRIBUTARY",
                 System.getProperty("tributary.dist") + "/bin/tributary"));
     Process process = builder.start();
@@ -74,6 +82,13 @@ class PythonIT {
   @ValueSource(strings = {"test_server_functions", "test_corrections"})
   void thePackageRunsNewAndPublishedAlgorithms(String tests) throws Exception {
     python(Path.of("../python").toRealPath(), "torch, pandas", "unittest", tests);
+  }
+
+  @Test
+  void flowerAppsRunUnchangedAndGiveFlowersModel() throws Exception {
+    String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
+    assumeTrue(python != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with flwr");
+    run(python, Path.of("../python").toRealPath(), "unittest", "test_flower");
   }
 
   @Test

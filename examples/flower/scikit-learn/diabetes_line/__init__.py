@@ -1,0 +1,1 @@
+"""A Flower app with a NumPyClient: a linear regression. It knows nothing of Tributary."""
