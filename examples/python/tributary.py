@@ -19,6 +19,7 @@ import functools
 import hashlib
 import http.client
 import importlib.metadata
+import importlib.util
 import inspect
 import itertools
 import json
@@ -91,16 +92,28 @@ def _numpy():
     return numpy
 
 
-def _command():
-    stated = os.environ.get("TRIBUTARY")
-    places = [Path(__file__).resolve()]
+def _environment(library="peft"):
+    """The program's variables. Its PyTorch engine runs on this Python, if this one has the library."""
+    own = not os.environ.get("TRIBUTARY_PYTHON") and importlib.util.find_spec(library)
+    return {**os.environ, **({"TRIBUTARY_PYTHON": sys.executable} if own else {})}
+
+
+def _launchers():
+    """Where the program may be: first in the package, then in the archive or checkout that this file is from."""
+    package = Path(__file__).absolute().parent
+    places = [Path(__file__).resolve()] + ([package] if __package__ else [])
     with contextlib.suppress(ImportError, TypeError):  # pip notes where the wheel lay
         url = json.loads(importlib.metadata.distribution("tributary").read_text("direct_url.json"))["url"]
         places.append(Path(urllib.parse.unquote(urllib.parse.urlsplit(url).path)))
     homes = [place.parent.parent for place in places if place.parent.name == "python"]
     homes = [home.parent if home.name == "examples" else home for home in homes]
-    beside = [home / below / "bin/tributary" for home in homes for below in ("", "cli/target/tributary")]
-    for candidate in [stated] if stated else beside + ["tributary"]:
+    homes = [package / "_program"] + [home / below for home in homes for below in ("", "cli/target/tributary")]
+    return [home / "bin" / ("tributary.cmd" if os.name == "nt" else "tributary") for home in homes]
+
+
+def _command():
+    stated = os.environ.get("TRIBUTARY")
+    for candidate in [stated] if stated else _launchers() + ["tributary"]:
         if found := shutil.which(str(candidate)):
             return found
     raise Error(
@@ -819,7 +832,7 @@ class Federation:
         direct = ",".join(filter(None, [others, urllib.parse.urlsplit(self.url).hostname]))
         done = subprocess.run(
             [_command(), "job", "submit", f"--job={file}", "--output=json", *self._options],
-            env={**os.environ, "NO_PROXY": direct, "no_proxy": direct},
+            env={**_environment(), "NO_PROXY": direct, "no_proxy": direct},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             encoding="utf-8",
@@ -1141,7 +1154,7 @@ class _Simulation:
         words += [f"--{name}" if value is True else f"--{name}={value}" for name, value in stated.items()]
         failure, over = None, threading.Event()
         java = f"-Djava.io.tmpdir={self.scratch} " if " " not in str(self.scratch) else ""
-        environment = {**os.environ, "TRIBUTARY_JAVA_OPTS": java + os.environ.get("TRIBUTARY_JAVA_OPTS", "")}
+        environment = {**_environment(), "TRIBUTARY_JAVA_OPTS": java + os.environ.get("TRIBUTARY_JAVA_OPTS", "")}
         shower = threading.Thread(target=(lambda: None) if self.quiet else lambda: self.show(over), daemon=True)
         with contextlib.ExitStack() as undo:
             undo.callback(self.end)
