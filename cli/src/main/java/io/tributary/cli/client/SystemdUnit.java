@@ -72,6 +72,10 @@ public final class SystemdUnit {
                 distribution.resolve("bin/tributary").toAbsolutePath().normalize().toString())
             + " client start --config "
             + quoted.apply(file.toAbsolutePath().normalize().toString().replace("$", "$$"));
+    String python = System.getenv().getOrDefault("TRIBUTARY_PYTHON", "");
+    if (!python.isBlank()) {
+      start += "\nEnvironment=" + quoted.apply("TRIBUTARY_PYTHON=" + python);
+    }
     return Files.readString(distribution.resolve("deploy/tributary-client.service"))
         .replaceAll("(?m)^(#|User=|StateDirectory=|Protect|Private).*\n", "")
         .replaceFirst("(?m)^ExecStart=.*", Matcher.quoteReplacement(start))

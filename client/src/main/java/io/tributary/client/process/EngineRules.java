@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  * kind alone, or a group of keys (docs/how-to/gpu.md).
  *
  * @param kind default dl4j, which takes no other key
- * @param python that has PyTorch: a path, or a name along PATH; default python3
+ * @param python that has PyTorch: a path, or a name along PATH; default TRIBUTARY_PYTHON, or
+ *     python3
  * @param device {@code cpu}, {@code cuda} or {@code cuda:N}; default: a card if there is one
  * @param precision of training; default float32
  * @param compile whether training uses {@code torch.compile}; default false
@@ -97,7 +98,8 @@ public record EngineRules(
             "engine has keys for PyTorch but its kind is dl4j: add kind: pytorch, or kind: auto");
       }
     } else {
-      python = Objects.requireNonNullElse(python, "python3");
+      String usual = System.getenv().getOrDefault("TRIBUTARY_PYTHON", "");
+      python = Objects.requireNonNullElse(python, usual.isBlank() ? "python3" : usual);
       precision = Objects.requireNonNullElse(precision, Precision.FLOAT32);
       compile = Boolean.TRUE.equals(compile);
       environment = environment == null ? Map.of() : environment;
