@@ -76,6 +76,19 @@ class SurroundingsIT {
   }
 
   @Test
+  void aCheckoutIsBuiltByTheWrapperIfMavenIsMissingOrTooOld() throws Exception {
+    Files.copy(Path.of("../tributary"), directory.resolve("tributary"));
+    Files.writeString(directory.resolve("mvnw"), "#!/bin/sh\necho the wrapper; exit 1");
+    Files.writeString(directory.resolve("mvn"), "#!/bin/sh\necho $SAYS; exit 1");
+    sh("chmod +x mvn mvnw; mkdir bin; ln -s /usr/bin/* bin; rm -f bin/mvn");
+    String build = "! JAVA_HOME='" + System.getProperty("java.home") + "' %s sh tributary";
+    assertThat(sh(build.formatted("PATH=$PWD/bin"))).startsWith("the wrapper");
+    assertThat(sh(build.formatted("PATH=$PWD:$PATH SAYS='RequireMavenVersion failed'")))
+        .contains("is too old", "the wrapper");
+    assertThat(sh(build.formatted("PATH=$PWD:$PATH SAYS='a typo'"))).startsWith("a typo");
+  }
+
+  @Test
   void aCheckoutForCudaStaysOneUntilItIsToldOtherwise() throws Exception {
     Files.copy(Path.of("../tributary"), directory.resolve("tributary"));
     Files.writeString(
