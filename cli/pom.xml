@@ -213,9 +213,10 @@
             <configuration>
               <executable>${java.home}/bin/java</executable>
               <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>${project.basedir}/src/main/assembly/Wheel.java</argument>
+                <argument>small</argument>
                 <argument>${project.basedir}/..</argument>
-                <argument>${project.version}</argument>
                 <argument>${project.build.directory}/tributary/python</argument>
               </arguments>
             </configuration>

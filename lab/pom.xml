@@ -14,6 +14,7 @@
     <!-- No library: the distribution has it apart, for bench and simulate-faults alone. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
+    <wheel.skip>false</wheel.skip>
   </properties>
 
   <dependencies>
@@ -170,6 +171,31 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- The distribution is complete now: the wheel that carries it. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>wheel</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${wheel.skip}</skip>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>${project.basedir}/../cli/src/main/assembly/Wheel.java</argument>
+                <argument>full</argument>
+                <argument>${project.basedir}/..</argument>
+                <argument>${project.basedir}/../cli/target</argument>
+                <argument>${project.basedir}/../cli/target/tributary</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <executions>
@@ -193,6 +219,10 @@
     <profile>
       <!-- Here, because only this module completes the distribution. -->
       <id>release</id>
+      <properties>
+        <!-- It is packed with the archives, and gets an SBOM as they do. -->
+        <wheel.skip>true</wheel.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -53,6 +53,7 @@
       <includes>
         <include>assistant/**</include>
         <include>attacks/*</include>
+        <include>flower/**</include>
         <include>iris/*</include>
         <include>jobs/*</include>
         <include>slurm/*</include>
@@ -64,6 +65,9 @@
         <include>pictures/*</include>
         <include>pictures/**/*.png</include>
       </includes>
+      <excludes>
+        <exclude>**/__pycache__/**</exclude>
+      </excludes>
     </fileSet>
     <!-- Where the scripts of the release b11c14c look for them. -->
     <fileSet>

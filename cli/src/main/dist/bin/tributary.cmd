@@ -5,9 +5,11 @@ setlocal
 for %%d in ("%~dp0..") do set "dist=%%~fd"
 set "java=java"
 if defined JAVA_HOME set "java=%JAVA_HOME%\bin\java.exe"
-"%java%" -version >nul 2>&1
+set "TRIBUTARY_TRIED="
+rem A Java before 17 does not know this option.
+"%java%" --enable-native-access=ALL-UNNAMED -version >nul 2>&1
 if errorlevel 1 (
-  echo tributary: no Java was found: install Java 17 or later, or set JAVA_HOME 1>&2
+  echo tributary: no Java was found, or one that is too old: install Java 17 or later, or set JAVA_HOME 1>&2
   exit /b 1
 )
 if not defined TRIBUTARY_MEMORY set "TRIBUTARY_MEMORY=0"
@@ -19,5 +21,11 @@ if "%~1"=="coordinator" set "limits=-Xms32m -Xmx512m -XX:MaxDirectMemorySize=224
 if "%~2"=="start" set "level=INFO"
 if "%~2"=="join" set "level=INFO"
 if defined TRIBUTARY_LOG_LEVEL set "level=%TRIBUTARY_LOG_LEVEL%"
-"%java%" -XX:+UseSerialGC %limits% -Djava.awt.headless=true -Dorg.bytedeco.javacpp.maxbytes=%TRIBUTARY_MEMORY% -Dorg.bytedeco.javacpp.maxphysicalbytes=0 "-Dtributary.dist=%dist%" -Dtributary.log.level=%level% %TRIBUTARY_JAVA_OPTS% -cp "%dist%\lib\*;%dist%\lib\engine\*" io.tributary.cli.Main %*
+set "main=io.tributary.cli.Main"
+set "more="
+if defined TRIBUTARY_MAIN set "main=%TRIBUTARY_MAIN%"
+if defined TRIBUTARY_MAIN set "limits=%limits% %TRIBUTARY_LIMITS%"
+if defined TRIBUTARY_MAIN if defined TRIBUTARY_CLASSES set "more=;%TRIBUTARY_CLASSES%"
+set "TRIBUTARY_MAIN="
+"%java%" -XX:+UseSerialGC %limits% -Djava.awt.headless=true -Dorg.bytedeco.javacpp.maxbytes=%TRIBUTARY_MEMORY% -Dorg.bytedeco.javacpp.maxphysicalbytes=0 "-Dtributary.dist=%dist%" -Dtributary.log.level=%level% %TRIBUTARY_JAVA_OPTS% -cp "%dist%\lib\*;%dist%\lib\engine\*%more%" %main% %*
 exit /b %errorlevel%
