@@ -80,9 +80,9 @@ class SurroundingsIT {
     Files.copy(Path.of("../tributary"), directory.resolve("tributary"));
     Files.writeString(directory.resolve("mvnw"), "#!/bin/sh\necho the wrapper; exit 1");
     Files.writeString(directory.resolve("mvn"), "#!/bin/sh\necho $SAYS; exit 1");
-    sh("chmod +x mvn mvnw; mkdir bin; ln -s /usr/bin/* bin; rm -f bin/mvn");
+    sh("chmod +x mvn mvnw; mkdir -p bin cli/src/main/java; ln -s /usr/bin/* bin; rm -f bin/mvn");
     String build = "! JAVA_HOME='" + System.getProperty("java.home") + "' %s sh tributary";
-    assertThat(sh(build.formatted("PATH=$PWD/bin"))).startsWith("the wrapper");
+    assertThat(sh(build.formatted("PATH=$PWD/bin") + "; rm -r bin")).startsWith("the wrapper");
     assertThat(sh(build.formatted("PATH=$PWD:$PATH SAYS='RequireMavenVersion failed'")))
         .contains("is too old", "the wrapper");
     assertThat(sh(build.formatted("PATH=$PWD:$PATH SAYS='a typo'"))).startsWith("a typo");
