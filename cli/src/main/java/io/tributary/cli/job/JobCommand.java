@@ -1,6 +1,7 @@
 package io.tributary.cli.job;
 
 import io.tributary.cli.Noun;
+import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.progress.LiveLine;
@@ -13,6 +14,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.store.Json;
 import io.tributary.common.wire.SiteCheck;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobReader;
@@ -24,12 +26,16 @@ import io.tributary.coordinator.job.JobStatus;
 import io.tributary.training.jobs.JobChanges;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -41,6 +47,7 @@ final class JobCommand extends Noun {
         JobNewCommand.class,
         Check.class,
         Submit.class,
+        Wait.class,
         ListAll.class,
         Show.class,
         Report.class,
@@ -84,6 +91,37 @@ final class JobCommand extends Noun {
                   spec.privacy().epsilon(), spec.privacy().delta(), BestRound.PRIVATE);
             }
           });
+    }
+
+    final int show(JobDetails job) {
+      return show(job, job.status(), (out, spec) -> JobTexts.details(out, job, spec.objective()));
+    }
+
+    /** Sets a job going, and follows it if that is wanted. */
+    final int start(WaitOptions waiting, Supplier<JobView> start) {
+      Duration timeout = waiting.timeout();
+      JobView job = start.get();
+      if (!waiting.wanted) {
+        return tell(job, JobTexts::line);
+      }
+      JobTexts.line(err(), job);
+      return await(job.job(), timeout);
+    }
+
+    final int await(String name, @Nullable Duration timeout) {
+      JobDetails job =
+          new JobWatch(() -> jobs().job(name), () -> !(jobs() instanceof AdminClient), err())
+              .await(timeout);
+      LiveLine.finish();
+      JobWatch.Ending ending = JobWatch.Ending.of(job.job());
+      try {
+        show(job);
+      } catch (UserErrorException e) {
+        // The coordinator may have left meanwhile. That does not change how the job ended.
+        err().println("tributary: " + OneLine.ofEach(e.getMessage()));
+        output.print(job, out -> JobTexts.line(out, job.job()));
+      }
+      return ending.exitCode;
     }
 
     final JobSpec read(Path job) {
@@ -147,15 +185,44 @@ final class JobCommand extends Noun {
   /** {@code job submit}. */
   @Command(
       name = "submit",
-      description = "Submit a job to a running coordinator. It waits while earlier jobs run.",
-      footer = {"", "Example:", "  tributary job submit --config coordinator.yaml --job job.yaml"})
+      description = "Submit a job to a running coordinator. It is queued behind earlier jobs.",
+      footer = {
+        "",
+        JobWatch.EXIT_CODES,
+        "",
+        "Example:",
+        "  tributary job submit --config coordinator.yaml --job job.yaml --wait"
+      })
   static final class Submit extends Question {
     @Option(names = "--job", required = true, description = "The job's YAML file.")
     private Path job;
 
+    @Mixin private WaitOptions waiting;
+
     @Override
     public Integer call() {
-      return tell(submit(read(job)), JobTexts::line);
+      return start(waiting, () -> submit(read(job)));
+    }
+  }
+
+  /** {@code job wait}. */
+  @Command(
+      name = "wait",
+      description = "Show a job's progress until it ends, and then its result.",
+      footer = {
+        "",
+        JobWatch.EXIT_CODES,
+        "",
+        "Example:",
+        "  tributary job wait first-job --config coordinator.yaml"
+      })
+  static final class Wait extends OneJob {
+    @Option(names = "--timeout", paramLabel = "SECONDS", description = WaitOptions.TIMEOUT)
+    private @Nullable Integer seconds;
+
+    @Override
+    public Integer call() {
+      return await(name, WaitOptions.timeout(seconds));
     }
   }
 
@@ -180,8 +247,7 @@ final class JobCommand extends Noun {
   static final class Show extends OneJob {
     @Override
     public Integer call() {
-      JobDetails job = jobs().job(name);
-      return show(job, job.status(), (out, spec) -> JobTexts.details(out, job, spec.objective()));
+      return show(jobs().job(name));
     }
   }
 
@@ -203,9 +269,11 @@ final class JobCommand extends Noun {
       description = "Let a paused job go on where it stood.",
       footer = {"", "Example:", "  tributary job resume first-job --config coordinator.yaml"})
   static final class Resume extends OneJob {
+    @Mixin private WaitOptions waiting;
+
     @Override
     public Integer call() {
-      return tell(coordinator().resume(name), JobTexts::line);
+      return start(waiting, () -> coordinator().resume(name));
     }
   }
 
@@ -282,8 +350,11 @@ final class JobCommand extends Noun {
         description = "Print the job's YAML and submit nothing. Needs no running coordinator.")
     private boolean print;
 
+    @Mixin private WaitOptions waiting;
+
     @Override
     public Integer call() {
+      Usage.require(!print || !waiting.wanted, "--print submits nothing: leave out --wait");
       JobReader jobs = jobs();
       JobSpec job = JobChanges.apply(jobs.spec(source), unset, changes(jobs));
       if (print) {
@@ -291,7 +362,7 @@ final class JobCommand extends Noun {
         out().flush();
         return 0;
       }
-      return tell(submit(job), JobTexts::line);
+      return start(waiting, () -> submit(job));
     }
 
     private Map<String, String> changes(JobReader jobs) {

@@ -103,7 +103,8 @@ public final class JobLine {
         TimeLeft.duration(TimeUnit.MILLISECONDS.toSeconds(waiting.millisLeft())));
   }
 
-  private String text(JobStatus status) {
+  /** Where a running job stands. */
+  public String text(JobStatus status) {
     String where =
         status.roundsAtMost() != null
             ? "round " + status.round() + " of at most " + status.rounds()
@@ -163,7 +164,7 @@ public final class JobLine {
       return String.format(
           Locale.ROOT, "%s at work, %.1f MB sent%s", who, status.bytesDown() / MEGA, left);
     }
-    return (judging ? "judged " : "step ") + done + " of " + total + " at " + who + left;
+    return (judging ? "evaluated " : "step ") + done + " of " + total + " at " + who + left;
   }
 
   private static String connected(List<String> sites, int wanted) {

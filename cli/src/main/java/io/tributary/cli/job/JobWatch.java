@@ -1,0 +1,158 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.progress.Activity;
+import io.tributary.cli.progress.JobLine;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.RoundRecord;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Follows a job until it no longer goes on by itself, through restarts of its coordinator. */
+final class JobWatch {
+  /** How long a coordinator may be away. */
+  static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  static final String EXIT_CODES =
+      "Exit codes after waiting: 0 completed, 1 failed, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
+
+  /** Why the waiting has ended. */
+  enum Ending {
+    COMPLETED(0),
+    FAILED(1),
+    STOPPED(4),
+    PAUSED(5),
+    UNFINISHED(6);
+
+    final int exitCode;
+
+    Ending(int exitCode) {
+      this.exitCode = exitCode;
+    }
+
+    static Ending of(JobView job) {
+      return Stream.of(values())
+          .filter(ending -> ending.name().equalsIgnoreCase(job.state()))
+          .findFirst()
+          .orElse(UNFINISHED);
+    }
+  }
+
+  private final Supplier<JobDetails> coordinator;
+  private final BooleanSupplier homeIsEmpty;
+  private final PrintWriter progress;
+  private final LongSupplier nanoTime;
+  private final Runnable pause;
+  private final JobLine line = new JobLine(0);
+  private Set<String> said = Set.of();
+
+  JobWatch(Supplier<JobDetails> coordinator, BooleanSupplier homeIsEmpty, PrintWriter progress) {
+    this(
+        coordinator,
+        homeIsEmpty,
+        progress,
+        System::nanoTime,
+        () -> LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)));
+  }
+
+  JobWatch(
+      Supplier<JobDetails> coordinator,
+      BooleanSupplier homeIsEmpty,
+      PrintWriter progress,
+      LongSupplier nanoTime,
+      Runnable pause) {
+    this.coordinator = coordinator;
+    this.homeIsEmpty = homeIsEmpty;
+    this.progress = progress;
+    this.nanoTime = nanoTime;
+    this.pause = pause;
+  }
+
+  /** Returns the job as it was last seen. */
+  JobDetails await(@Nullable Duration timeout) {
+    long begun = nanoTime.getAsLong();
+    long heard = begun;
+    JobDetails job = coordinator.get();
+    String silence = null;
+    while (true) {
+      tellNews(job.status());
+      if (Ending.of(job.job()) != Ending.UNFINISHED) {
+        return job;
+      }
+      if (silence == null && homeIsEmpty.getAsBoolean()) {
+        silence = "no coordinator runs in its home";
+      }
+      if (silence == null) {
+        heard = nanoTime.getAsLong();
+      }
+      String now = silence == null ? state(job) : "waits for the coordinator: " + silence;
+      if (nanoTime.getAsLong() - heard >= PATIENCE.toNanos()
+          || (timeout != null && nanoTime.getAsLong() - begun >= timeout.toNanos())
+          || Thread.currentThread().isInterrupted()) {
+        progress.printf(
+            "tributary: job %s has not ended (%s): follow it again with `tributary job wait %1$s`%n",
+            job.job().job(), OneLine.of(now));
+        progress.flush();
+        return job;
+      }
+      LiveLine.show(() -> new Activity(now, true, seconds -> ", for " + seconds + " s"));
+      pause.run();
+      try {
+        job = coordinator.get();
+        silence = null;
+      } catch (UserErrorException e) {
+        if (e.kind() != UserErrorException.Kind.FAILED) {
+          throw e;
+        }
+        silence = e.getMessage();
+      }
+    }
+  }
+
+  private String state(JobDetails job) {
+    return job.job().state().equals("queued")
+        ? "queued behind other jobs"
+        : line.text(job.status());
+  }
+
+  /** Prints each round once, and why a site takes no part. */
+  private void tellNews(JobStatus status) {
+    Set<String> lines = new LinkedHashSet<>();
+    status.history().forEach(round -> lines.add(round(round, status)));
+    status.sites().stream()
+        .filter(site -> site.reason() != null)
+        .forEach(site -> lines.add("site " + site.site() + ": " + site.reason()));
+    lines.stream()
+        .filter(news -> !said.contains(news))
+        .forEach(news -> progress.println(OneLine.of(news)));
+    progress.flush();
+    said = lines;
+  }
+
+  private static String round(RoundRecord round, JobStatus status) {
+    boolean analysis = status.roundsAtMost() != null;
+    Double loss = analysis || round.heldOut() == null ? null : round.heldOut().loss();
+    return "round "
+        + round.round()
+        + (analysis ? "" : " of " + status.rounds())
+        + (round.attempt() > 1 ? ", attempt " + round.attempt() : "")
+        + ": "
+        + round.outcome()
+        + (round.reason() == null || round.modelDigest() != null ? "" : " (" + round.reason() + ")")
+        + (loss == null ? "" : String.format(Locale.ROOT, ", validation loss %.3f", loss));
+  }
+}

@@ -1,0 +1,32 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Usage;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** {@code --wait} and {@code --timeout}, of the verbs that set a job going. */
+final class WaitOptions {
+  static final String TIMEOUT = "Wait at most so long. The job goes on. Default: no limit.";
+
+  @Option(
+      names = "--wait",
+      description = "Show the job's progress until it ends, and then its result.")
+  boolean wanted;
+
+  @Option(names = "--timeout", paramLabel = "SECONDS", description = TIMEOUT)
+  private @Nullable Integer seconds;
+
+  @Nullable Duration timeout() {
+    Usage.require(wanted || seconds == null, "--timeout limits the waiting: add --wait");
+    return timeout(seconds);
+  }
+
+  static @Nullable Duration timeout(@Nullable Integer seconds) {
+    if (seconds == null) {
+      return null;
+    }
+    Usage.requireRange("--timeout", seconds, 0, Integer.MAX_VALUE);
+    return Duration.ofSeconds(seconds);
+  }
+}
