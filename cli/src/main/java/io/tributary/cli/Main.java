@@ -22,8 +22,9 @@ import picocli.CommandLine.Model.CommandSpec;
 /**
  * The {@code tributary} command: the one thing a user installs.
  *
- * <p>Exit codes: 0 done, 1 failed, 2 wrong usage, 3 refused by policy. What the user can mend is
- * printed as one line; a stack trace means a defect of ours and goes to the log.
+ * <p>Exit codes: 0 done, 1 failed, 2 wrong usage, 3 refused by policy; waiting for a job has more.
+ * What the user can mend is printed as one line; a stack trace means a defect of ours and goes to
+ * the log.
  */
 @Command(
     name = "tributary",
@@ -36,7 +37,7 @@ public final class Main {
   /** As {@code --help} lists them. */
   private static final List<String> NOUNS =
       List.of(
-          "certs coordinator client job site log audit privacy predict generate model demo simulate sweep reproduce doctor prepare"
+          "certs coordinator client job site log audit privacy predict generate model demo simulate sweep reproduce doctor completion help prepare"
               .split(" ", -1));
 
   private Main() {}
@@ -160,6 +161,7 @@ public final class Main {
   public static CommandLine explaining(CommandLine commandLine) {
     return commandLine
         .setExecutionExceptionHandler(Main::explain)
+        .setParameterExceptionHandler(new Suggestions(commandLine.getParameterExceptionHandler()))
         .setExpandAtFiles(false) // a prompt or a name may begin with @
         .setAllowSubcommandsAsOptionParameters(true)
         .setCaseInsensitiveEnumValuesAllowed(true);

@@ -363,7 +363,9 @@ class BadInputTest {
         .as(command.getCommandSpec().qualifiedName())
         .allMatch(
             named ->
-                named.hidden() || List.of("NAME", "JOB", "LINE|FILE").contains(named.paramLabel()));
+                named.hidden()
+                    || List.of("NAME", "JOB", "LINE|FILE", "COMMAND", "SHELL")
+                        .contains(named.paramLabel()));
     assertThat(command.getCommandSpec().options())
         .noneMatch(option -> option.longestName().equals("--run") && !option.hidden());
     command.getSubcommands().values().forEach(BadInputTest::namesJobs);

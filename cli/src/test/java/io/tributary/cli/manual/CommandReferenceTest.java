@@ -3,6 +3,7 @@ package io.tributary.cli.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.cli.Main;
+import io.tributary.cli.Suggestions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,11 +40,12 @@ class CommandReferenceTest {
 
   private static String page(CommandLine program) {
     StringBuilder page = new StringBuilder(HEAD);
-    for (CommandLine noun : below(program)) {
-      List<String> verbs = below(noun).stream().map(CommandReferenceTest::link).toList();
+    for (CommandLine noun : Suggestions.visible(program)) {
+      List<String> verbs =
+          Suggestions.visible(noun).stream().map(CommandReferenceTest::link).toList();
       page.append("| " + link(noun) + " | " + String.join(", ", verbs) + " |\n");
     }
-    below(program).forEach(noun -> describe(noun, "##", page));
+    Suggestions.visible(program).forEach(noun -> describe(noun, "##", page));
     return page.toString();
   }
 
@@ -54,14 +56,7 @@ class CommandReferenceTest {
         .lines()
         .forEach(line -> page.append(line.stripTrailing()).append('\n'));
     page.append("```\n");
-    below(command).forEach(verb -> describe(verb, level + "#", page));
-  }
-
-  private static List<CommandLine> below(CommandLine command) {
-    return command.getSubcommands().values().stream()
-        .distinct()
-        .filter(each -> !each.getCommandSpec().usageMessage().hidden())
-        .toList();
+    Suggestions.visible(command).forEach(verb -> describe(verb, level + "#", page));
   }
 
   private static String link(CommandLine command) {

@@ -1,0 +1,2 @@
+/** The command {@code tributary completion}, and the scripts that it prints. */
+package io.tributary.cli.completion;

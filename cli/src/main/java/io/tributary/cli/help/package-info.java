@@ -1,0 +1,2 @@
+/** The command {@code tributary help}. */
+package io.tributary.cli.help;
