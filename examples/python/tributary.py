@@ -385,7 +385,7 @@ class Task:
     def correct(self, model: object, gradients: object = None) -> None:
         """Adds the term of FedProx, SCAFFOLD, FedDyn or Ditto to a Module's gradients, or to a dict of gradients.
 
-        Call it once before each step, unless a torch optimizer steps: that does it for you.
+        Call it once before each step. A torch optimizer does it for you; for FedProx, only with `auto_proximal_term`.
         """
         if self._correction:
             self._correction.by_hand(model, gradients)

@@ -20,25 +20,6 @@ from ._optimizers import before_steps
 _MU = "proximal-mu"
 
 
-class _Local(dict[str, Any]):
-    """The job's `local`. A trainer that takes mu from it adds FedProx's term itself."""
-
-    mu_was_read = False
-
-    def __getitem__(self, key: str) -> Any:
-        self.mu_was_read |= key == _MU
-        return super().__getitem__(key)
-
-    def get(self, key: str, default: Any = None) -> Any:
-        try:
-            return self[key]
-        except KeyError:
-            return default
-
-    def __iter__(self) -> Iterator[str]:  # with it, dict(local) and **local go through __getitem__
-        return super().__iter__()
-
-
 class Correction:
     """The correction of one call of `train`. `job` is the job as the trainer is to see it."""
 
@@ -56,16 +37,20 @@ class Correction:
         self._on_device: dict[tuple[str, Any], tuple[Any, Any]] = {}
         self._steps: Counter[str] = Counter()
         self._by_hand = False
-        # The mu of FedDyn and Ditto is always added here, so none is left for the trainer.
-        self._local = _Local({**job["local"], _MU: 0.0 if self._algorithm else self._mu})
-        self.job = {**job, "local": self._local}
+        # A FedProx trainer may have the term in its loss already, so it must ask for ours.
+        self._asked = getattr(pipes.model.trainer, "auto_proximal_term", None)
+        self._automatic = bool(self._algorithm or self._asked)
+        # A mu that is added here is not left for the trainer to add again.
+        self.job = {**job, "local": {**job["local"], _MU: 0.0}} if self._automatic else job
 
     def _named(self, model: Any) -> dict[str, Any]:
         return {name: parameter for name, parameter in model.named_parameters() if name in self._start}
 
     def applied(self) -> contextlib.AbstractContextManager[None]:
         """Within it, PyTorch's optimizers add the correction by themselves."""
-        return before_steps(self._torch, self._before_step, self._penalty) if self._torch else contextlib.nullcontext()
+        if self._torch and self._automatic:
+            return before_steps(self._torch, self._before_step, self._penalty)
+        return contextlib.nullcontext()
 
     def by_hand(self, model: Any, gradients: Mapping[str, Any] | None) -> None:
         """See `Task.correct`."""
@@ -93,14 +78,6 @@ class Correction:
             gradients[name] += term.reshape(weights.shape)
             self._steps[name] += 1
 
-    def _trainer_adds_term(self) -> bool:
-        """The term is 0 in the first step. A trainer that reads mu after the second only looks at it."""
-        return (
-            not (self._algorithm or self._by_hand)
-            and self._local.mu_was_read
-            and max(self._steps.values(), default=0) < 2
-        )
-
     def _stepped(self, optimizer: Any) -> Iterator[tuple[str, Any, dict[str, Any]]]:
         for group in optimizer.param_groups:
             yield from (
@@ -108,11 +85,10 @@ class Correction:
             )
 
     def _before_step(self, optimizer: Any) -> None:
-        automatic = not self._by_hand and not self._trainer_adds_term()
         for name, parameter, group in self._stepped(optimizer):
             if self._algorithm == "scaffold":
                 self._require_plain_sgd(optimizer, group)
-            if automatic:
+            if not self._by_hand:
                 scale = getattr(optimizer, "grad_scale", None)  # a fused optimizer undoes GradScaler's itself
                 self._add(
                     name, parameter, (1 if scale is None else float(scale)) * (-1 if group.get("maximize") else 1)
@@ -154,17 +130,16 @@ class Correction:
         self._steps[name] += 1
 
     def _penalty(self, optimizer: Any) -> float:
-        if self._trainer_adds_term():
-            return 0
         parts = (self._parts(name, parameter) for name, parameter, _ in self._stepped(optimizer))
         return sum(float(((self._mu / 2 * moved + shift) * moved).sum()) for moved, shift in parts)
 
     def metrics(self, new: dict[str, Any]) -> dict[str, int]:
         """Checks that no parameter was trained without the correction, and says so to the site."""
-        if self._trainer_adds_term():
-            if self._torch:
+        if not (self._automatic or self._by_hand):
+            if self._asked is None:
                 warnings.warn(
-                    "train() reads proximal-mu, so it must add FedProx's term itself. If it does not, call task.correct(model) after backward()",
+                    "the job has proximal-mu, but Tributary has not added FedProx's term. Write auto_proximal_term = True "
+                    "in your trainer's class to have it added, or False if train() adds it",
                     stacklevel=1,
                 )
             return {}
@@ -172,10 +147,7 @@ class Correction:
             if not self._steps[name] and not np.array_equal(new[name].ravel(), self._start[name].ravel()):
                 call = "task.correct(model)" if self._torch else "task.correct(model, gradients)"
                 text = f"train() has changed {name} without the correction of {self._algorithm or 'FedProx'}: call {call} before each step"
-                if self._torch or self._algorithm:
-                    raise self._fault(text)
-                warnings.warn(text, stacklevel=1)  # such a trainer may have the term, with a mu of its own
-                break
+                raise self._fault(text)
         if self._algorithm == "scaffold" and len(counts := set(self._steps.values())) > 1:
             raise self._fault(
                 f"scaffold needs as many steps for every parameter, but train() took {min(counts)} to {max(counts)}"

@@ -38,6 +38,8 @@ def loss(model: Any, data: Any) -> Any:
 class Ordinary:
     """Takes a full-batch step for each row, which is not the job's number of steps."""
 
+    auto_proximal_term: bool | None = True
+
     def model(self) -> Any:
         model = torch.nn.Linear(2, 1)
         model.load_state_dict({"weight": torch.tensor(FIRST[None, :2]), "bias": torch.tensor(FIRST[2:])})
@@ -248,7 +250,19 @@ class Loops(unittest.TestCase):
                 optimizer.step()
 
         self.assert_corrected_once(trained(loop))
-        with self.assertWarnsRegex(UserWarning, "reads proximal-mu"):
+        np.testing.assert_allclose(trained(loop, None), descend("a", FIRST, FIRST), atol=1e-5)
+
+    def test_a_released_trainer_with_a_mu_of_its_own_gives_the_same_model_as_before(self) -> None:
+        def loop(model: Any, data: Any, task: Any) -> None:
+            optimizer = torch.optim.SGD(model.parameters(), RATE)
+            for batch in task.batches():
+                model.zero_grad()
+                moved = torch.cat([model.weight[0], model.bias]) - torch.tensor(FIRST)
+                (loss(model, batch) + MU / 2 * moved @ moved).backward()
+                optimizer.step()
+            self.assertEqual(task.job["local"]["proximal-mu"], MU)
+
+        with mock.patch.object(Ordinary, "auto_proximal_term", None), self.assertWarnsRegex(UserWarning, "not added"):
             np.testing.assert_allclose(trained(loop, None), descend("a", FIRST, FIRST), atol=1e-5)
 
     def test_training_that_gets_past_the_correction_is_an_error(self) -> None:
