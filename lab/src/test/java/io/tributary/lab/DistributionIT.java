@@ -49,6 +49,8 @@ class DistributionIT {
                 "--schedules",
                 "1"))
         .isZero();
+    assertThat(run(out, DISTRIBUTION.resolve("bin/tributary").toString(), "help", "bench"))
+        .isZero();
     assertThat(files(Path.of("peers")))
         .filteredOn(peer -> peer.toString().endsWith(".py"))
         .isNotEmpty()
