@@ -111,7 +111,7 @@ public record Field(
       case FLAG -> require(text.equals("true"), shown + " but must be true or empty");
       case TEXT, LIST, COLUMNS ->
           require(
-              text.matches("[^\\p{C}\\p{Zl}\\p{Zp}]*"),
+              OneLine.of(text, Integer.MAX_VALUE).equals(text),
               "has an invisible character: type it again");
       case LONG_TEXT -> {}
     }
