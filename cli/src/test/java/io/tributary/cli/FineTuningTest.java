@@ -150,6 +150,8 @@ class FineTuningTest extends ExampleFederation {
     serve();
     start("north", "south", "west");
     job("private", 3, ", privacy: {masked: true, protect: record, epsilon: 8, delta: 1.0e-5}");
+    // Each site's secret draws its validation set, and a tenth of these few texts may be none.
+    change("job.yaml", "classes:", "held-out-share: 0.5, classes:");
 
     JobSummary summary = submit("private", FED);
     assertThat(summary.outcome()).as(summary.reason()).isEqualTo("completed");
