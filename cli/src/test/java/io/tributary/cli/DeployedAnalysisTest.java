@@ -169,4 +169,34 @@ class DeployedAnalysisTest extends ExampleFederation {
                 .toString())
         .contains(summary.modelDigest());
   }
+
+  @Test
+  void aRefusalDoesNotFailAJobThatAnUndecidedStewardCanCompleteAndItsDraftsLeaveTheQueue()
+      throws Exception {
+    change("b.yaml", "home: ", "policy: {least-cell: 45}\nhome: ");
+    change("c.yaml", "home: ", "policy: {approval: steward}\nhome: ");
+    String job = JOB.replace("cohort: 3", "cohort: 2").replace("true", "false");
+    Files.writeString(directory.resolve("job.yaml"), job);
+    Files.writeString(directory.resolve("draft.yaml"), job.replace("stamp, ", ""));
+    start("a", "b", "c");
+    await("site list --config ~coordinator.yaml", "\nc ");
+    assertThat(run(3, "job check --config ~coordinator.yaml --job ~draft.yaml"))
+        .contains("steward");
+
+    run(0, "job submit --config ~coordinator.yaml --job ~job.yaml");
+    await("audit show --config ~coordinator.yaml --with answered odds", "waits");
+    await("audit show --config ~coordinator.yaml", "at least 45 rows");
+    await("job show odds --config ~coordinator.yaml", "waits for c");
+    run(0, "client explain odds --config ~c.yaml");
+    run(0, "client approve odds --config ~c.yaml");
+
+    JobSummary summary = coordinator.jobs().ended("odds").get();
+    assertThat(summary.outcome()).as(summary.reason()).isEqualTo("completed");
+    assertThat(
+            AnalysisState.in(new ModelDirectory(Path.of(summary.modelDirectory())))
+                .flatMap(AnalysisState::result)
+                .orElseThrow()
+                .sites())
+        .containsExactly("a", "c");
+  }
 }

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,5 +116,11 @@ abstract class ExampleFederation {
     JobSummary summary = coordinator.run(JobSpec.read(directory.resolve("job.yaml"))).get();
     assertThat(summary.outcome()).as(summary.reason()).isEqualTo("completed");
     return summary;
+  }
+
+  void await(String command, String words) throws InterruptedException {
+    while (!run(0, command).contains(words)) {
+      TimeUnit.MILLISECONDS.sleep(20); // polling, as a person does
+    }
   }
 }

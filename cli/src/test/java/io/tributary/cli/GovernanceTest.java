@@ -54,12 +54,6 @@ class GovernanceTest extends ExampleFederation {
   }
 
   /** Asks until the answer has the words. */
-  private void await(String command, String words) throws InterruptedException {
-    while (!run(0, command).contains(words)) {
-      TimeUnit.MILLISECONDS.sleep(20); // polling, as a person does
-    }
-  }
-
   private List<JsonNode> audit(String of, String words) throws IOException {
     return new ObjectMapper()
         .readerFor(JsonNode.class)

@@ -96,6 +96,16 @@ public final class Approvals {
     }
   }
 
+  /** A job runs, so nobody needs to read the drafts of its name that were only checked. */
+  void forgetDraftsOf(String digest) throws IOException {
+    Optional<String> name = job(digest).map(JobSpec::name);
+    for (Entry other : list()) {
+      if (name.equals(Optional.of(other.name())) && !other.digest().equals(digest)) {
+        forgetUnread(other.digest());
+      }
+    }
+  }
+
   /** The job of that digest, unless its file is missing or changed. */
   public Optional<JobSpec> job(String digest) {
     try {

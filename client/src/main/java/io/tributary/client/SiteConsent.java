@@ -103,6 +103,7 @@ final class SiteConsent {
       run.job = Digest.sha256(news.getJobJson().toByteArray());
       run.objection = receive(run.job, news.getJobJson().toByteArray());
       runs.put(news.getRunId(), run);
+      forgetDraftsOf(run.job);
     } else if (Set.of("completed", "failed", "stopped").contains(news.getState())) {
       ended(news.getRunId(), news.getState(), "");
       try {
@@ -112,6 +113,16 @@ final class SiteConsent {
       } catch (IOException e) {
         LOG.warn("run={} stays among the jobs that wait: {}", news.getRunId(), e.toString());
       }
+    }
+  }
+
+  private void forgetDraftsOf(Digest job) {
+    try {
+      if (approvals != null) {
+        approvals.forgetDraftsOf(job.hex());
+      }
+    } catch (IOException | UserErrorException e) {
+      LOG.warn("drafts stay among the jobs that wait: {}", OneLine.of(e));
     }
   }
 

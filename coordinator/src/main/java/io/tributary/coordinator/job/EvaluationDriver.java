@@ -25,6 +25,7 @@ final class EvaluationDriver extends Phase {
   private final EvaluationPlan plan;
   private final EvaluationMachine machine;
   private final TaskId task;
+  private final FrozenSites frozen;
   private final Consumer<EvaluationState.Finished> audience;
   private EvaluationState state;
   private boolean ended;
@@ -34,9 +35,11 @@ final class EvaluationDriver extends Phase {
       TaskMessages messages,
       EvaluationPlan plan,
       ModelReference model,
+      FrozenSites frozen,
       Consumer<EvaluationState.Finished> audience) {
     super(context, messages, model);
     this.plan = plan;
+    this.frozen = frozen;
     this.machine = new EvaluationMachine(plan);
     this.task =
         new TaskId(context.runId(), plan.round(), EvaluationMachine.ATTEMPT, TaskId.Kind.EVALUATE);
@@ -53,7 +56,7 @@ final class EvaluationDriver extends Phase {
 
   @Override
   boolean admits(SiteName site) {
-    return FrozenSites.isAsked(context.spec(), site);
+    return frozen.isAsked(site);
   }
 
   @Override

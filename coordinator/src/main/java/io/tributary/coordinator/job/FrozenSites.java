@@ -5,10 +5,15 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.SiteState;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The sites of an analysis: those that agreed in round 0, by its record. Every round needs all of
@@ -16,9 +21,12 @@ import java.util.stream.Collectors;
  * bounds.
  */
 final class FrozenSites {
+  private static final int SHOWN_REASONS = 3;
+
   private final JobSpec job;
   private List<String> sites = List.of();
   private int gatherings;
+  private final SortedMap<String, String> refusals = new TreeMap<>(); // of round 0, with reasons
 
   FrozenSites(JobSpec job) {
     this.job = job;
@@ -39,10 +47,28 @@ final class FrozenSites {
   }
 
   /** Whether a site is asked in round 0. */
-  static boolean isAsked(JobSpec job, SiteName site) {
-    return job.analysis() == null
-        || job.analysis().sites() == null
-        || job.analysis().sites().contains(site.value());
+  boolean isAsked(SiteName site) {
+    return !refusals.containsKey(site.value())
+        && (job.analysis() == null
+            || job.analysis().sites() == null
+            || job.analysis().sites().contains(site.value()));
+  }
+
+  /** Notes who has refused in round 0, and is not asked again. Returns whether anybody has. */
+  boolean dropRefusing(RoundRecord.HeldOut answers) {
+    int before = refusals.size();
+    answers.sites().stream()
+        .filter(site -> site.state().equals("refused"))
+        .forEach(site -> refusals.put(site.site(), site.reason()));
+    return refusals.size() > before;
+  }
+
+  /**
+   * Whether round 0 lacks sites, and these, such as one whose steward is undecided, may be enough.
+   */
+  boolean mayBeFoundAmong(Stream<SiteName> known, RoundRecord.HeldOut answers) {
+    return agreeing(answers).size() < job.round().cohort()
+        && known.distinct().filter(this::isAsked).count() >= job.round().cohort();
   }
 
   boolean admits(SiteName site) {
@@ -76,19 +102,20 @@ final class FrozenSites {
           "%s sites would take part but round.cohort is %s: raise it, or choose among %s by analysis.sites"
               .formatted(agreeing.size(), job.round().cohort(), agreeing));
     }
-    List<RoundRecord.SiteLoss> refusing =
-        answers.sites().stream().filter(site -> site.state().equals("refused")).toList();
-    return refusing.stream()
-        .findFirst()
-        .map(
-            first ->
-                "the analysis is refused by %s. %s: %s"
-                    .formatted(
-                        refusing.stream()
-                            .map(RoundRecord.SiteLoss::site)
-                            .collect(Collectors.joining(", ")),
-                        first.site(),
-                        first.reason()));
+    if (answers.sites().stream().noneMatch(site -> site.state().equals("refused"))) {
+      return Optional.empty();
+    }
+    Map<String, StringJoiner> byReason = new LinkedHashMap<>();
+    refusals.forEach(
+        (site, why) -> byReason.computeIfAbsent(why, any -> new StringJoiner(", ")).add(site));
+    return Optional.of(
+        "the analysis is refused by %s. %s"
+            .formatted(
+                String.join(", ", refusals.keySet()),
+                byReason.entrySet().stream()
+                    .limit(SHOWN_REASONS)
+                    .map(each -> each.getValue() + ": " + each.getKey())
+                    .collect(Collectors.joining(". "))));
   }
 
   /** Whether round 0 is repeated for a site that left during it, as any other round would be. */

@@ -50,6 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -240,7 +241,9 @@ public final class JobRunner {
     if (round > 0 && head.orElseThrow().round() >= context.spec().rounds()) {
       return false;
     }
-    return sites.stream().filter(site -> round == 0 || history.frozen().admits(site)).count()
+    return sites.stream()
+                .filter(round == 0 ? history.frozen()::isAsked : history.frozen()::admits)
+                .count()
             < context.spec().round().quorum()
         || (lastPlan != null
             ? lastPlan.lackingMembers(sites) > 0
@@ -593,6 +596,10 @@ public final class JobRunner {
       nextRound();
     } else if (halt.isPresent()) {
       haltWhenIdle();
+    } else if (frozen.dropRefusing(answers)
+        && frozen.mayBeFoundAmong(
+            Stream.concat(connected.stream(), absent.keySet().stream()), answers)) {
+      evaluateInitial(initial);
     } else if (frozen.asksAgain(answers, context.now() - startedMillis)) {
       evaluateInitial(initial);
     } else {
@@ -616,6 +623,7 @@ public final class JobRunner {
             messages,
             plan,
             model,
+            history.frozen(),
             finished -> {
               closePhase();
               then.accept(finished);
