@@ -59,7 +59,13 @@ public record Draft(String yaml, @Nullable String fetches, List<Problem> problem
     try {
       fetches = DraftReader.read(whole.text(), taken, DraftReader.Origin.FORM);
     } catch (UserErrorException e) {
-      problems.add(FieldBlame.of(String.valueOf(e.getMessage()), fields, whole));
+      String error = String.valueOf(e.getMessage());
+      // What the reader says of a placeholder is not about the user's job.
+      if (problems.stream()
+          .map(Problem::field)
+          .noneMatch(key -> key != null && key.contains(".") && error.contains(key))) {
+        problems.add(FieldBlame.of(error, fields, whole));
+      }
     }
     return new Draft(new FormYaml(stated).text(), fetches, problems);
   }

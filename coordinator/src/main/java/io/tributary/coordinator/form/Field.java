@@ -101,7 +101,9 @@ public record Field(
     String shown = "is " + OneLine.of(text, 40);
     switch (type) {
       case NUMBER -> {
-        require(NUMBER.matcher(text).matches(), shown + " but must be a number, such as 12 or 0.5");
+        require(
+            NUMBER.matcher(text).matches(),
+            shown + " but must be a number, in digits and with a point for decimals");
         return new BigDecimal(text).toPlainString();
       }
       case CHOICE ->

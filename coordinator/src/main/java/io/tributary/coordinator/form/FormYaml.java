@@ -75,6 +75,9 @@ final class FormYaml {
     if (field.value() != null || field.optional()) {
       return value(field, TextNode.valueOf(Objects.requireNonNullElse(field.value(), "")));
     }
+    if (field.type() == Field.Type.NUMBER) {
+      return "1";
+    }
     String word = "some-" + field.key().replace('.', '-');
     return field.type() == Field.Type.TEXT ? word : "[" + word + "-1, " + word + "-2]";
   }

@@ -106,8 +106,8 @@
     - {key: analysis.event.name, label: Event column, type: text}
     - {key: analysis.event.values, label: Event values, type: list, value: '0, 1', hint: 'Censored first, then the event.'}
     - {key: analysis.covariates, label: Covariates, type: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes', when: {analysis.method: [cox]}}
-    - {key: analysis.grid.step, label: Interval, type: number, value: 30, hint: In the unit of the time column., when: &curves {analysis.method: [kaplan-meier]}}
-    - {key: analysis.grid.end, label: End of follow-up, type: number, value: 1800, hint: Later times are censored., when: *curves}
+    - {key: analysis.grid.step, label: Interval, type: number, hint: 'In the unit of the time column, such as 30 for days.', when: &curves {analysis.method: [kaplan-meier]}}
+    - {key: analysis.grid.end, label: End of follow-up, type: number, hint: Later times are censored., when: *curves}
     - {key: analysis.group.name, label: Group column, type: text, optional: true, hint: For a curve of each group., when: *curves}
     - {key: analysis.group.values, label: Groups, type: list, optional: true, hint: 'With commas: placebo, treated', when: *curves}
     - *confidence

@@ -31,6 +31,10 @@ class DraftTest {
           "ill",
           "analysis.time",
           "days",
+          "analysis.grid.step",
+          "30",
+          "analysis.grid.end",
+          "1800",
           "analysis.event.name",
           "died",
           "analysis.covariates",
@@ -155,5 +159,14 @@ survival   | analysis.time           | ''            | missing
     Draft draft = draft("chat", Map.of("name", "a\nseed: 1"));
     assertThat(draft.problems()).extracting(Draft.Problem::field).containsExactly("name");
     assertThat(draft.yaml()).doesNotContain("seed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"analysis.grid.step", "analysis.grid.end"})
+  void aMissingPartOfTheGridIsTheOnlyProblem(String key) {
+    assertThat(draft("survival", Map.of("analysis.method", "kaplan-meier", key, "")).problems())
+        .singleElement()
+        .extracting(Draft.Problem::field)
+        .isEqualTo(key);
   }
 }
