@@ -70,6 +70,10 @@ public final class Suggestions implements IParameterExceptionHandler {
         meant = verbs(parent, known -> near(word, known));
       }
     }
+    if (meant.isEmpty() && parent.getParent() != null) {
+      // Perhaps the verb of another noun.
+      meant = verbs(Main.commandLine(), known -> known.contains(word) ? List.of(word) : List.of());
+    }
     if (meant.isEmpty() && parent.getCommandSpec().optionsMap().containsKey("--" + word)) {
       meant = List.of("--" + word);
     }

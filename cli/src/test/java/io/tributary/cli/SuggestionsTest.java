@@ -19,6 +19,7 @@ class SuggestionsTest {
     "sim, tributary simulate",
     "job sumbit --job x, tributary job submit",
     "status, tributary job status",
+    "site invite, tributary certs invite",
     "sumbit, tributary job submit",
     "help modle, tributary model",
     "help model exprot, tributary model export",
