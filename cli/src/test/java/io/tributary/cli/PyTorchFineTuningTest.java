@@ -54,7 +54,9 @@ class PyTorchFineTuningTest extends ExampleFederation {
     job(
         name,
         type,
-        CLASSES + ", round: {cohort: 2, quorum: %d, max-attempts: 1}%s".formatted(quorum, more));
+        // Under DP-SGD a site's secret draws the validation set: a tenth of 40 texts may be none.
+        "data: {classes: [visit, bill], held-out-share: 0.4}, round: {cohort: 2, quorum: %d, max-attempts: 1}%s"
+            .formatted(quorum, more));
     run(0, "job submit --job ~job.yaml --config ~coordinator.yaml");
     JobSummary summary = coordinator.jobs().ended(name).get();
     assertThat(summary.outcome()).as(summary.reason()).isEqualTo("completed");
