@@ -126,9 +126,15 @@ final class JobCharts {
     for (RoundRecord.SiteLoss site :
         record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {
       if (site.loss() == null) {
-        troubles.put(
-            site.site(),
-            site.state() + " in the evaluation of round " + record.round() + ": " + site.reason());
+        if (site.reason() != null) { // an analysis has no loss
+          troubles.put(
+              site.site(),
+              site.state()
+                  + " in the evaluation of round "
+                  + record.round()
+                  + ": "
+                  + site.reason());
+        }
         continue;
       }
       judges.add(site.site());

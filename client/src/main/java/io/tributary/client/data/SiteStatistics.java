@@ -82,7 +82,7 @@ public final class SiteStatistics {
    */
   public Statistics answer(JobSpec job, boolean leaves, Runnable alive) {
     if (source == null || !source.holdsTable()) {
-      throw UserErrorException.refused("statistics are of tables, and this site's data is none");
+      throw UserErrorException.refused("statistics are of tables, and this site has no table");
     }
     Table table = null;
     Map<Path, Kept> fresh = new HashMap<>();

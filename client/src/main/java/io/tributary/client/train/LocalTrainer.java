@@ -81,7 +81,7 @@ public interface LocalTrainer extends AutoCloseable {
    * @throws TaskRefusedException if this site has none
    */
   default TableColumns columns(JobSpec job) {
-    throw new TaskRefusedException("an analysis reads a table, and this site's data is none");
+    throw new TaskRefusedException("an analysis reads a table, and this site has no table");
   }
 
   /**

@@ -373,7 +373,7 @@ public final class ModelTrainer implements LocalTrainer {
       throw new TaskRefusedException(
           data.holdsPictures()
               ? "the job reads a table but this site's data is pictures"
-              : "the job reads pictures but this site's data is none: its file must name folders of them as data, perhaps with data.format: images");
+              : "the job reads images but this site has none: its file must name folders of them as data, perhaps with data.format: images");
     }
     if (!data.holdsTable()) {
       throw new TaskRefusedException(

@@ -154,7 +154,7 @@ final class TaskExamples {
           OneLine.of(others.entrySet().stream().limit(NAMED_LABELS).toList().toString()),
           others.size() > NAMED_LABELS ? " and others" : "");
       throw new TaskRefusedException(
-          ("%s labels of this site's data are not among the job's data.classes %s: the site must"
+          ("%s labels of this site's data are not among the job's data.classes %s: correct those, or the site must"
                   + " map them by data.labels in its file, or take their texts away (its log names"
                   + " them)")
               .formatted(others.size(), classes));

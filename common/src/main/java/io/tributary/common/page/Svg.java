@@ -213,7 +213,7 @@ final class Svg {
   /** A section with one plot; the content and the legend are HTML. */
   static String plot(String title, int width, int height, CharSequence content, String legend) {
     return format(
-        "<section class=plot><h2>%s</h2><svg width=%d viewBox='0 0 %2$d %d' role=img aria-label='%1$s'>%s</svg><p class=legend>%s</p></section>",
+        "<section class=plot><h2>%s</h2><div class=wide tabindex=0 role=region aria-label='%1$s, to scroll'><svg width=%d viewBox='0 0 %2$d %d' role=img aria-label='%1$s'>%s</svg></div><p class=legend>%s</p></section>",
         escaped(title), width, height, content, legend);
   }
 

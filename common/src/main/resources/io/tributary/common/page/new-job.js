@@ -80,7 +80,7 @@ function build(place, templates) {
 /** @param {[string, SiteCheck]} answer */
 function row([site, {usableRows, missingColumns, unknownValues, otherUnits, refusal}]) {
   const able = 'can take part' + (usableRows === undefined ? '' : `, with ${usableRows || 'fewer than 10'} examples`);
-  const notes = Object.entries({'Missing columns': missingColumns, 'Unknown values in': Object.keys(unknownValues), 'Another unit in': otherUnits})
+  const notes = Object.entries({'Missing columns': missingColumns, 'List all levels of': Object.keys(unknownValues), 'Another unit in': otherUnits})
     .filter(([, columns]) => columns.length > 0)
     .map(([what, columns]) => el('p', {class: 'hint'}, `${what}: ${columns.join(', ')}`));
   return [site, el('div', {class: refusal ? 'bad' : 'good'}, refusal ?? able, ...notes)];

@@ -58,7 +58,7 @@ function downloadSection(job, {downloads, note}) {
   async function save(id) {
     const {path, result} = await activity.task(`${jobPath(job)}/export/${id}`);
     el('a', {href: await post('v1/tickets', `/${path}/file`), download: true}).click();
-    return `Your browser is saving ${result}.`;
+    return `Your browser is saving ${result}.` + (location.protocol === 'https:' ? ' If no file comes, it may not trust the page’s certificate.' : '');
   }
 
   const rows = downloads

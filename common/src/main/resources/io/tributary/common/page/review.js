@@ -40,7 +40,7 @@ function findings({job, yaml, summary, explanation, objection}) {
   const state = job.state + (job.by ? ' by ' + job.by : '') + (job.reason ? ': ' + job.reason : '');
   const facts = {state: {text: state, look: 'plain'}, ...summary, digest: {text: job.digest, look: 'code'}};
   return [
-    el('p', {class: 'bad'}, objection ? 'This site cannot take the job: ' + objection : ''),
+    el('p', {class: 'bad'}, objection ? 'This site cannot take the job: ' + objection.replace(/^this site would refuse the job: /, '') : ''),
     el('dl', {}, ...Object.entries(facts).map(([name, {text, look}]) =>
       el('div', {}, el('dt', {}, name), el('dd', {class: look.toLowerCase()}, text)))),
     ...(explanation ? [passage('What would leave', explanation, true)] : []),
