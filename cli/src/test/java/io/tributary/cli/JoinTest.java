@@ -322,4 +322,25 @@ class JoinTest {
         SiteConfig.read(new SiteJoin(request, JoinListener.SILENT).join(invitation).file());
     assertThat(Link.of(site.coordinator().route(), site.tls()).failure()).isNull();
   }
+
+  @Test
+  void aSiteWhoseTrainerLoadsItsOwnDataJoinsWithoutAny() throws IOException {
+    String join = invite("north") + " --dir ~north --no-start";
+    assertThat(run(2, join)).contains("--data is missing", "--trainers");
+    join += " --trainers ~trainers.yaml";
+    Path listed = directory.resolve("trainers.yaml");
+    Files.writeString(
+        listed, "trainers: [{program: app.py, kind: process, command: [python3, app.py, '010']}]");
+    assertThat(run(1, join)).contains("app.py is missing");
+    Files.writeString(directory.resolve("app.py"), "pass");
+    run(0, join);
+    run(0, join);
+
+    SiteConfig written = SiteConfig.read(directory.resolve("north/client.yaml"));
+    assertThat(written.data()).isNull();
+    assertThat(written.trainers().get(0).command()).containsExactly("python3", "app.py", "010");
+    assertThat(written.trainers().get(0).directory()).isEqualTo(directory.toString());
+    Files.writeString(listed, Files.readString(listed).replace("010", "2"));
+    assertThat(run(3, join)).contains("differ");
+  }
 }

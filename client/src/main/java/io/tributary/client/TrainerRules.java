@@ -3,6 +3,7 @@ package io.tributary.client;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tributary.client.data.NumericSource;
 import io.tributary.client.process.ProcessLimits;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.training.network.NetworkKind;
 import java.nio.file.Path;
 import java.util.List;
@@ -110,6 +111,23 @@ public record TrainerRules(
       throw new IllegalArgumentException(
           "trainers: " + key + " is missing: a " + kind + " needs one");
     }
+  }
+
+  /** A file with the key {@code trainers} alone. */
+  record Listed(List<TrainerRules> trainers) {
+    Listed {
+      if (trainers == null || trainers.isEmpty()) {
+        throw new IllegalArgumentException("trainers is missing: list at least one");
+      }
+    }
+  }
+
+  /** Reads a file with the key {@code trainers} alone; the paths in the result are absolute. */
+  public static List<TrainerRules> read(Path file) {
+    Path base = file.toAbsolutePath().normalize().getParent();
+    return ConfigReader.readYaml(file, Listed.class).trainers().stream()
+        .map(each -> each.resolvedAgainst(base))
+        .toList();
   }
 
   /** The same, its paths relative to a directory. */

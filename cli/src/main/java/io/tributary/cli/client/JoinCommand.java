@@ -7,6 +7,7 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.DataReport;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.TrainerRules;
 import io.tributary.client.join.JoinListener;
 import io.tributary.client.join.JoinRequest;
 import io.tributary.client.join.SiteJoin;
@@ -50,6 +51,13 @@ public final class JoinCommand extends Verb {
       paramLabel = "DIR|FILE",
       description = "This site's table, images or texts.")
   private Path data;
+
+  @Option(
+      names = "--trainers",
+      paramLabel = "FILE",
+      description =
+          "A YAML file with the site's `trainers`, such as a Flower app. They need no --data.")
+  private Path trainers;
 
   @Option(names = "--dir", description = "Where key, client.yaml and state go. Default: site-NAME.")
   private Path directory;
@@ -114,7 +122,15 @@ public final class JoinCommand extends Verb {
     if (label != null) {
       keys.put("label", label);
     }
-    JoinRequest request = new JoinRequest(directory, data, keys, proxy, postQuantum, threads);
+    JoinRequest request =
+        new JoinRequest(
+            directory,
+            data,
+            keys,
+            proxy,
+            postQuantum,
+            threads,
+            trainers == null ? List.of() : TrainerRules.read(trainers));
     SiteJoin.Joined joined = new SiteJoin(request, new Printer()).join(given);
     explain(joined.config(), joined.file());
     if (then.service) {

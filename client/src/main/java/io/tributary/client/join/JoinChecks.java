@@ -8,6 +8,7 @@ import io.tributary.certs.SigningRequest;
 import io.tributary.client.DataReport;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.TableReport;
+import io.tributary.client.TrainerRules;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.TextColumns;
 import io.tributary.common.config.OneLine;
@@ -50,6 +51,15 @@ final class JoinChecks {
   }
 
   void checkData(SiteConfig config) throws IOException {
+    for (TrainerRules trainer : config.trainers()) {
+      if (!Files.isRegularFile(Path.of(trainer.program()))) {
+        throw failed(
+            "trainers.program "
+                + trainer.program()
+                + " is missing: name the file that the sites agree on");
+      }
+      listener.found("trainer", trainer.program());
+    }
     if (config.data() == null) {
       return;
     }

@@ -1,6 +1,8 @@
 package io.tributary.client.join;
 
+import io.tributary.client.TrainerRules;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param dataKeys more keys under {@code data} in the site's file, such as {@code text} and {@code
  *     label}
  * @param postQuantum whether to allow only the post-quantum key exchange
+ * @param trainers which bring their own data; may be empty
  */
 public record JoinRequest(
     @Nullable Path directory,
@@ -18,9 +21,10 @@ public record JoinRequest(
     Map<String, Object> dataKeys,
     @Nullable String proxy,
     boolean postQuantum,
-    @Nullable Integer threads) {
+    @Nullable Integer threads,
+    List<TrainerRules> trainers) {
   /** A site with this data, and all defaults. */
   public static JoinRequest of(Path directory, Path data) {
-    return new JoinRequest(directory, data, Map.of(), null, false, null);
+    return new JoinRequest(directory, data, Map.of(), null, false, null, List.of());
   }
 }

@@ -36,11 +36,11 @@ final class SiteFile {
   }
 
   SiteConfig configuration(Route route) {
-    if (request.data() == null) {
-      throw usage("--data is missing: name this site's table, or a directory of its texts");
+    if (request.data() == null && (request.trainers().isEmpty() || !request.dataKeys().isEmpty())) {
+      throw usage(
+          "--data is missing: name this site's table, or a directory of its texts. If its own trainers load the data, give only --trainers");
     }
-    Map<String, Object> keys = new HashMap<>(request.dataKeys());
-    keys.put("path", absolute(request.data()));
+
     return Require.checked(
         () ->
             new SiteConfig(
@@ -51,12 +51,21 @@ final class SiteFile {
                 Kinds.with(
                     SiteConfig.Tls.in(directory), "require-post-quantum", request.postQuantum()),
                 directory.resolve("home").toString(),
-                withTextColumns(Kinds.create(DataSource.class, keys)),
+                data(),
                 null,
                 null,
                 new SiteTraining(null, request.threads()),
                 null,
-                null));
+                request.trainers()));
+  }
+
+  private @Nullable DataSource data() {
+    if (request.data() == null) {
+      return null;
+    }
+    Map<String, Object> keys = new HashMap<>(request.dataKeys());
+    keys.put("path", absolute(request.data()));
+    return withTextColumns(Kinds.create(DataSource.class, keys));
   }
 
   private DataSource withTextColumns(DataSource stated) {
@@ -87,6 +96,11 @@ final class SiteFile {
         .forEach(
             (key, value) ->
                 requireSame(file, "data." + key, value, Kinds.parameters(kept).get(key)));
+    if (!config.trainers().containsAll(request.trainers())) {
+      throw refused(
+          "trainers in %s differ from those of --trainers: change the file, or leave the option out. Nothing was changed"
+              .formatted(file));
+    }
     requireSame(file, "training.threads", request.threads(), config.training().threads());
     requireSame(file, "coordinator.proxy", request.proxy(), config.coordinator().proxy());
     requireSame(
@@ -125,7 +139,12 @@ final class SiteFile {
             CertificateFiles.ROOT,
             request.postQuantum()));
     keys.put("home", "home");
-    keys.put("data", config.data());
+    if (config.data() != null) {
+      keys.put("data", config.data());
+    }
+    if (!config.trainers().isEmpty()) {
+      keys.put("trainers", config.trainers());
+    }
     keys.put("policy", config.policy());
     if (request.threads() != null) {
       keys.put("training", config.training());
