@@ -559,7 +559,8 @@ def _standard_streams():
 
 def _adapted(trainer):
     """Whether it adapts another framework's code, and so has a _simulate, _serve and _submit of its own."""
-    if type(trainer).__name__ == "ClientApp" or (hasattr(trainer, "to_client") and not hasattr(trainer, "train")):
+    is_app = isinstance(trainer, (str, os.PathLike)) or type(trainer).__name__ == "ClientApp"
+    if is_app or (hasattr(trainer, "to_client") and not hasattr(trainer, "train")):
         raise Error("Flower's code needs tributary.flower.trainer(...) around it: see docs/how-to/from-flower.md")
     return type(trainer).__module__.startswith("tributary.flower.") and not isinstance(trainer, _Model)
 

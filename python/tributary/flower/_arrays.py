@@ -71,6 +71,19 @@ def slots_of(arrays: Arrays) -> list[Slot]:
     ]
 
 
+def buffers(slots: list[Slot]) -> set[str]:
+    """The tensors that no server optimizer may step, beyond those that their names give away."""
+    counts = {slot.tensor for slot in slots if np.dtype(slot.dtype).kind != "f"}
+    # In a list of arrays, PyTorch's batch norm shows as two vectors before its count of batches.
+    return counts | {
+        slot.tensor
+        for mean, variance, count in zip(slots, slots[1:], slots[2:])
+        if count.tensor in counts and count.tensor.isdigit() and not count.shape
+        if len(mean.shape) == 1 and mean.shape == variance.shape
+        for slot in (mean, variance)
+    }
+
+
 def to_tensors(slots: list[Slot], arrays: Arrays) -> Arrays:
     """Checks that the arrays are the model's and fit float32. Empty ones are left out."""
     if odd := sorted(arrays.keys() ^ {slot.key for slot in slots}):

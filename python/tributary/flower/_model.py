@@ -7,8 +7,6 @@ import hashlib
 from collections.abc import Callable
 from typing import Any
 
-import numpy as np
-
 from tributary import _core
 
 from . import _arrays
@@ -26,7 +24,7 @@ class FirstModel(_core._Model):
         self.settings = settings
         self.first = {name: array.astype("<f4") for name, array in _arrays.to_tensors(settings.slots, arrays).items()}
         self.shapes = {name: array.shape for name, array in self.first.items()}
-        self.buffers = {slot.tensor for slot in settings.slots if np.dtype(slot.dtype).kind != "f"}
+        self.buffers = _arrays.buffers(settings.slots)
         self.frozen = set()
         self.trainer = self.torch = None
 

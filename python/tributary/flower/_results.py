@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import warnings
 from collections import defaultdict
 from dataclasses import dataclass
 from pathlib import Path
@@ -93,6 +94,8 @@ def complete(run: Any, journal: Journal, plan: Plan, settings: Settings) -> Resu
             row.update({f"server_{key}": value for key, value in central.items()})
             result.evaluate_metrics_serverapp[at] = central
     run.by_site = [by_site[key] for key in sorted(by_site)]
+    if broken := [row["round"] for row in run.by_site if not np.isfinite(row.get("loss") or 0)]:
+        warnings.warn(f"the app's loss is not finite, first in round {broken[0]}: check the model", stacklevel=1)
     return result
 
 

@@ -199,6 +199,14 @@ class Parts(Case):
         self.assertRaisesRegex(Unsupported, "partition=", tributary.simulate, {}, 2, trainer(Walker), partition="iid")
         self.assertRaisesRegex(tributary.Error, "needs tributary.flower.trainer", tributary.simulate, {}, 2, Walker)
 
+    def test_batch_norm_is_found_among_arrays_without_names(self) -> None:
+        from torch import nn
+
+        net = nn.Sequential(nn.Linear(3, 3), nn.BatchNorm1d(3), nn.LayerNorm(3), nn.BatchNorm1d(3, affine=False))
+        state, expected = net.state_dict(), dict(net.named_buffers())
+        found = _arrays.buffers(_arrays.slots_of(_arrays.read(list(state.values()))))
+        self.assertEqual(found, {str(at) for at, name in enumerate(state) if name in expected})
+
     def test_a_job_file_keeps_its_words_and_numbers(self) -> None:
         Path("job.yaml").write_text("name: '007'\nevaluate: {on: held-out}\nupdate: {max-abs: 1e3}")
         expected = {"name": "007", "evaluate": {"on": "held-out"}, "update": {"max-abs": 1000}}

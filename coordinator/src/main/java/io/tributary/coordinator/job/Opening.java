@@ -260,7 +260,7 @@ final class Opening {
     parts.add(
         (answered.size() >= members.threshold()
                 ? "no %d answers of %d members fit, so an update or an answer is wrong"
-                : "%d of %d members must answer")
+                : "%d of %d members must answer to open the secure sum")
             .formatted(members.threshold(), members.rows().size()));
     List<SiteName> silent =
         awaited.stream().filter(site -> owes(site) && !refusals.containsKey(site)).toList();
