@@ -11,6 +11,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.simulation.run.Scenario;
 import io.tributary.simulation.study.Score;
 import io.tributary.simulation.study.Study;
 import io.tributary.simulation.study.Trials;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -142,7 +144,7 @@ final class SweepCommand extends Verb {
                   best.name(),
                   file,
                   String.join(" ", best.options()),
-                  JobChanges.ofFile(job, "--vary", best.set(), () -> siteCount(best)));
+                  asSimulated(best));
       Files.createDirectories(file.getParent());
       DurableFiles.write(file, yaml.getBytes(StandardCharsets.UTF_8));
       json.put("best", best.name());
@@ -156,6 +158,17 @@ final class SweepCommand extends Verb {
           more.forEach(text::println);
         });
     return ranked.isEmpty() ? UserErrorException.Kind.FAILED.exitCode() : 0;
+  }
+
+  private String asSimulated(Setting setting) {
+    Scenario scenario = SimulateCommand.of(setting.options()).scenario();
+    IntSupplier sites = scenario.siteCounter();
+    Map<String, String> keys = new LinkedHashMap<>(setting.set());
+    String yaml = JobChanges.ofFile(job, "--vary", keys, sites);
+    keys.putAll(
+        scenario.replacedKeys(
+            JobFiles.fromYaml(yaml, job.toAbsolutePath().getParent(), job.toString(), sites)));
+    return JobChanges.ofFile(job, "--vary", keys, sites);
   }
 
   private static int siteCount(Setting setting) {

@@ -54,7 +54,9 @@ class TableTutorialsIT {
         .contains("completed after 5 rounds", "partition=dirichlet:0.3 aggregation.rule=median");
     Path experiment = directory.resolve("experiment");
     assertThat(experiment.resolve("first/report.html")).isNotEmptyFile();
-    assertThat(experiment.resolve("study/best/job.yaml")).isNotEmptyFile();
+    assertThat(experiment.resolve("study/best/job.yaml"))
+        .content()
+        .contains("rounds: 5\n", "cohort: 6\n");
     assertThat(Files.readAllLines(experiment.resolve("study/report-runs.csv"))).hasSize(1 + 8);
   }
 }

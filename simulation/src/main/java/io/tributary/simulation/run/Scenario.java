@@ -4,14 +4,18 @@ import io.tributary.client.data.DataFiles;
 import io.tributary.client.sources.DataOptions;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.simulation.virtual.Cluster;
+import io.tributary.simulation.virtual.SimulationRules;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.network.NetworkKind;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.function.IntSupplier;
@@ -126,6 +130,22 @@ public final class Scenario {
 
   public @Nullable Integer rounds() {
     return rounds;
+  }
+
+  /** The keys of a job that the stated rounds, cohort and quorum replace, with their values. */
+  public Map<String, String> replacedKeys(JobSpec job) {
+    Map<String, String> keys = new LinkedHashMap<>();
+    if (rounds != null) {
+      keys.put("rounds", rounds.toString());
+    }
+    if (cohort != null || quorum != null) {
+      RoundRules fitted =
+          SimulationRules.fit(job, siteCounter().getAsInt(), dropout, seed, rounds, cohort, quorum)
+              .round();
+      keys.put("round.cohort", String.valueOf(fitted.cohort()));
+      keys.put("round.quorum", String.valueOf(fitted.quorum()));
+    }
+    return keys;
   }
 
   /** Replaces the job's cohort. */
