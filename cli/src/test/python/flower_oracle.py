@@ -1,5 +1,7 @@
 """Flower's own server and strategies, with method calls in place of its network."""
 
+from __future__ import annotations
+
 import copy
 from collections.abc import Iterable
 from types import SimpleNamespace

@@ -1,5 +1,7 @@
 """The network and its data."""
 
+from __future__ import annotations
+
 import torch
 from flwr.app import ArrayRecord
 from sklearn.datasets import load_digits

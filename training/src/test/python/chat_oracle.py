@@ -3,6 +3,8 @@
 The templates are the published ones, which the package trl collects.
 """
 
+from __future__ import annotations
+
 import json
 import sys
 from importlib.metadata import distribution

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 class PyTorchFineTuningTest extends ExampleFederation {
   private static final String PYTHON = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
-  private static final String CLASSES = "data: {classes: [visit, bill]}";
   private static final String PRIVATE = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5";
 
   @BeforeEach
