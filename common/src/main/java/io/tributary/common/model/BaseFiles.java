@@ -53,11 +53,18 @@ public final class BaseFiles {
 
   /** An undamaged file of a base model, among those offered and in the cache. */
   public static Optional<Path> find(BaseModel base) {
+    return candidates(base).filter(file -> holds(file, base)).findFirst();
+  }
+
+  /** A file with a base model's name and length. It is not read, so it serves estimates only. */
+  public static Optional<Path> findUnverified(BaseModel base) {
+    return candidates(base).filter(file -> file.toFile().length() == base.bytes()).findFirst();
+  }
+
+  private static Stream<Path> candidates(BaseModel base) {
     return Stream.concat(
-            OFFERED.stream().filter(file -> file.endsWith(base.digest() + BaseModel.SUFFIX)),
-            Stream.of(base.in(cache())))
-        .filter(file -> holds(file, base))
-        .findFirst();
+        OFFERED.stream().filter(file -> file.endsWith(base.digest() + BaseModel.SUFFIX)),
+        Stream.of(base.in(cache())));
   }
 
   /** The same, or a {@link UserErrorException} that says how to get one. */

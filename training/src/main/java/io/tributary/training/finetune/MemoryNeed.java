@@ -4,15 +4,14 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.runtime.MemoryLimits;
-import io.tributary.common.tensor.Layout;
-import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.pretrained.StoredTypes;
 import java.util.Objects;
 
 /**
  * The memory that a model with a base takes, known before anything is loaded.
  *
  * @param work what it is for, in a message
- * @param sharedBytes of the base as float32, once in a process
+ * @param sharedBytes of the base, once in a process
  * @param nativeBytes of each engine: a copy of the trained tensors, and the activations of one
  *     micro-batch
  * @param heapBytes of each engine: the vectors of optimizer and update
@@ -39,11 +38,17 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
 
   /** Of training. */
   public static MemoryNeed of(TransformerConfig model) {
+    return of(model, StoredTypes.of(model));
+  }
+
+  /** The same of a base that has no file yet. */
+  public static MemoryNeed of(TransformerConfig model, StoredTypes base) {
     int layers = model.tuning().kind() == TuningRules.Kind.HEAD_ONLY ? 1 : model.layers();
     return estimate(
         "fine-tuning %s with model.context-length %d"
             .formatted(model.base(), model.contextLength()),
         model,
+        base,
         layers,
         HEAP_COPIES,
         0);
@@ -51,7 +56,12 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
 
   /** Of predicting. */
   static MemoryNeed toAnswer(TransformerConfig model) {
-    return estimate(model.base().toString(), model, 1, 2, 0);
+    return toAnswer(model, StoredTypes.of(model));
+  }
+
+  /** The same of a base that has no file yet. */
+  public static MemoryNeed toAnswer(TransformerConfig model, StoredTypes base) {
+    return estimate(model.base().toString(), model, base, 1, 2, 0);
   }
 
   /** Of generating so many texts side by side, each of so many tokens. */
@@ -66,20 +76,22 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
     return estimate(
         "generating %d texts of %d tokens with %s".formatted(texts, tokens, model.base()),
         model,
+        StoredTypes.of(model),
         1,
         3,
         cache);
   }
 
   private static MemoryNeed estimate(
-      String work, TransformerConfig model, int keptLayers, int heapCopies, long moreValues) {
-    Layout layout = model.wholeLayout();
-    long frozen =
-        layout.tensors().stream()
-            .filter(tensor -> model.isInBase(tensor.name()))
-            .mapToLong(TensorSpec::size)
-            .sum();
-    long trained = layout.trainableCount();
+      String work,
+      TransformerConfig model,
+      StoredTypes base,
+      int keptLayers,
+      int heapCopies,
+      long moreValues) {
+    // Only bfloat16 is held as it is stored: float16 is widened.
+    long baseBytes = base.bytes() + base.float16() * Short.BYTES;
+    long trained = model.wholeLayout().trainableCount();
     long layer =
         4L * model.width()
             + (model.variant().queryKeyNorm() ? 4L : 2L) * model.attentionWidth()
@@ -96,7 +108,7 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
             + Math.min(rows, logitRows(model)) * answers(model);
     return new MemoryNeed(
         work,
-        frozen * Float.BYTES,
+        baseBytes,
         (trained + activations + moreValues) * Float.BYTES,
         heapCopies * trained * Float.BYTES);
   }
