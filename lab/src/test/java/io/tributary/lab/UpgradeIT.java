@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.simulation.LoopbackPort;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,9 +28,15 @@ class UpgradeIT {
     succeeds("mixed", release);
   }
 
-  @Test
-  void aStewardIsAskedByEitherVersionAndTablesGiveTheSameModel() throws Exception {
-    succeeds("steward", Release.all().get(Release.all().size() - 1));
+  /** The first release has neither stewards nor tables. */
+  static Stream<Release> releasesWithStewards() throws IOException {
+    return Release.all().stream().skip(1);
+  }
+
+  @ParameterizedTest
+  @MethodSource("releasesWithStewards")
+  void aStewardIsAskedByEitherVersionAndTablesGiveTheSameModel(Release release) throws Exception {
+    succeeds("steward", release);
   }
 
   private void succeeds(String script, Release release) throws Exception {
