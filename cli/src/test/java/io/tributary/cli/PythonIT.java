@@ -1,13 +1,11 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,86 +19,70 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class PythonIT {
   private static final Path EXAMPLES = Path.of("../examples/python").toAbsolutePath().normalize();
+  private static final Path PACKAGE = Path.of("../python");
 
   @TempDir Path directory;
 
-  private String python(String needs, String... words) throws Exception {
-    return python(EXAMPLES, needs, words);
-  }
-
-  private String python(Path tributary, String needs, String... words) throws Exception {
-    return run(TrainersIT.python(needs), tributary, words);
-  }
-
-  private String run(String python, Path tributary, String... words) throws Exception {
-    ProcessBuilder builder =
-        new ProcessBuilder(Stream.concat(Stream.of(python, "-m"), Stream.of(words)).toList())
-            .directory(new File("src/test/python"))
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("said").toFile());
-    builder
-        .environment()
-        .putAll(
-            Map.of(
-                "PYTHONPATH",
-                tributary.toString(),
-                "FLWR_TELEMETRY_ENABLED",
-                "0",
-                "FLWR_DISABLE_UPDATE_CHECK",
-                "1",
-                "TRIBUTARY",
-                System.getProperty("tributary.dist") + "/bin/tributary"));
-    Process process = builder.start();
-    try {
-      int exitCode = process.waitFor();
-      String said = Files.readString(directory.resolve("said"));
-      assertThat(exitCode).as(() -> said).isZero();
-      return said;
-    } finally {
-      process.descendants().forEach(ProcessHandle::destroyForcibly);
-      process.destroyForcibly();
-    }
+  private PythonTests python(Path modules, String needs) throws Exception {
+    return new PythonTests(TrainersIT.python(needs), modules, directory);
   }
 
   @Test
   void aClassOfThreeMethodsIsSimulated() throws Exception {
-    python("numpy", "unittest", "test_tributary.Quick");
+    python(EXAMPLES, "numpy").unittest("test_tributary.Quick");
   }
 
   @ParameterizedTest
   @CsvSource({"Hard, 'numpy, pip'", "Real, numpy", "Torch, 'torch, sklearn'"})
   void theOtherClaimsOfThePythonTestsHold(String tests, String needs) throws Exception {
-    python(needs, "unittest", "test_tributary." + tests);
+    python(EXAMPLES, needs).unittest("test_tributary." + tests);
   }
 
   @Test
   void modulesOfEveryKindAreTrainedRightly() throws Exception {
-    python("torch", "unittest", "test_modules");
+    python(EXAMPLES, "torch").unittest("test_modules");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"test_server_functions", "test_corrections"})
   void thePackageRunsNewAndPublishedAlgorithms(String tests) throws Exception {
-    python(Path.of("../python").toRealPath(), "torch, pandas", "unittest", tests);
+    python(PACKAGE, "torch, pandas").unittest(tests);
   }
 
   @Test
   void flowerAppsRunUnchangedAndGiveFlowersModel() throws Exception {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(python != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with flwr");
-    run(python, Path.of("../python").toRealPath(), "unittest", "test_flower");
+    new PythonTests(python, PACKAGE, directory).unittest("test_flower");
   }
 
   @Test
   void theNotebookRunsFromTopToBottom() throws Exception {
     assertThat(
-            python(
-                "nbconvert, ipykernel, sklearn, matplotlib",
-                "nbconvert",
-                "--execute",
-                "--to=notebook",
-                "--stdout",
-                EXAMPLES.resolve("digits.ipynb").toString()))
+            python(EXAMPLES, "nbconvert, ipykernel, sklearn, matplotlib")
+                .run(
+                    "nbconvert",
+                    "--execute",
+                    "--to=notebook",
+                    "--stdout",
+                    EXAMPLES.resolve("digits.ipynb").toString()))
         .contains("image/png", "round 15  updates");
+  }
+
+  @Test
+  void aSkipInPythonIsASkipInJavaAndAnEmptySuiteFails() throws Exception {
+    Files.writeString(
+        directory.resolve("planted.py"),
+        """
+        import unittest
+        class Skips(unittest.TestCase):
+            def test_passes(self): pass
+            def test_skips(self): self.skipTest("no GPU")
+        class Empty(unittest.TestCase): pass
+        """);
+    PythonTests planted = python(directory, "unittest");
+    assertThatThrownBy(() -> planted.unittest("planted.Skips"))
+        .hasMessageContainingAll("Assumption failed", "test_skips", "no GPU");
+    assertThatThrownBy(() -> planted.unittest("planted.Empty")).isInstanceOf(AssertionError.class);
   }
 }

@@ -1,0 +1,86 @@
+package io.tributary.ci;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.TestSource;
+import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+
+/**
+ * Writes how each test ended into the directory {@code TRIBUTARY_TEST_OUTCOMES}. A line has the
+ * outcome, the test's name, its milliseconds and the reason, with tabs between them.
+ *
+ * <p>Surefire's reports will not do: they count no skip for a class that an assumption ends in
+ * {@code @BeforeAll}, and the quick tests overwrite the reports of the slow ones.
+ */
+public final class OutcomeLog implements TestExecutionListener {
+  private final Map<TestIdentifier, Long> startNanos = new ConcurrentHashMap<>();
+
+  @Override
+  public void executionStarted(TestIdentifier test) {
+    startNanos.put(test, System.nanoTime());
+  }
+
+  @Override
+  public void executionSkipped(TestIdentifier test, String reason) {
+    write("skipped", test, reason);
+  }
+
+  @Override
+  public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    String reason = result.getThrowable().map(Throwable::getMessage).orElse("");
+    switch (result.getStatus()) {
+      case ABORTED -> write("skipped", test, reason);
+      case FAILED -> write("failed", test, reason);
+      case SUCCESSFUL -> {
+        if (test.isTest()) {
+          write("passed", test, "");
+        }
+      }
+    }
+  }
+
+  private void write(String outcome, TestIdentifier test, String reason) {
+    String directory = System.getenv("TRIBUTARY_TEST_OUTCOMES");
+    if (directory == null) {
+      return;
+    }
+    long now = System.nanoTime();
+    long millis = (now - startNanos.getOrDefault(test, now)) / 1_000_000;
+    String line =
+        String.join(
+            "\t", outcome, name(test), "" + millis, String.valueOf(reason).replaceAll("\\s+", " "));
+    Path file = Path.of(directory, ProcessHandle.current().pid() + ".tsv");
+    try {
+      Files.write(file, (line + "\n").getBytes(StandardCharsets.UTF_8), CREATE, APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** {@code Class#method}, or {@code Class} for all of its tests. */
+  private static String name(TestIdentifier test) {
+    TestSource source = test.getSource().orElse(null);
+    if (source instanceof MethodSource method) {
+      return withoutPackage(method.getClassName()) + "#" + method.getMethodName();
+    }
+    return source instanceof ClassSource type
+        ? withoutPackage(type.getClassName())
+        : test.getUniqueId().replaceAll("\\s+", " ");
+  }
+
+  private static String withoutPackage(String className) {
+    return className.substring(className.lastIndexOf('.') + 1);
+  }
+}
