@@ -1,10 +1,14 @@
-"""Writes tiny random checkpoints, then holds each export that TorchEngineTest names against transformers and PEFT."""
+"""Writes tiny random checkpoints, then holds each export that TorchEngineTest names against transformers and PEFT.
+
+It also runs the memory checks, which would otherwise import the libraries once more.
+"""
 
 import json
 import sys
 import traceback
 from pathlib import Path
 
+import memory_checks
 import tokenizers
 import torch
 import transformers as hf
@@ -25,6 +29,7 @@ MODELS = {
     "modernbert": (hf.AutoModelForMaskedLM, {**BLOCKS, "cls_token_id": 0, "sep_token_id": 2}),
     "mpnet": (hf.AutoModel, BLOCKS),
     "fnet": (hf.AutoModel, BLOCKS),  # it mixes padding into every position
+    "mixtral": (hf.AutoModelForCausalLM, {**GROUPED, "num_local_experts": 4}),  # its experts are stacked while loading
     "gpt2": (hf.AutoModelForCausalLM, SIZES),
     "llama": (hf.AutoModelForCausalLM, GROUPED),
     "qwen2": (hf.AutoModelForCausalLM, GROUPED),
@@ -34,6 +39,7 @@ MODELS = {
     "roberta": (hf.AutoModelForMaskedLM, {**BLOCKS, "type_vocab_size": 1}),
     "xlm-roberta": (hf.AutoModel, {**BLOCKS, "type_vocab_size": 1}),
 }
+QLORA = {"load_in_4bit": True, "bnb_4bit_quant_type": "nf4", "bnb_4bit_use_double_quant": True}
 TEMPLATE = (
     "{{ bos_token }}{% for m in messages %}<start_of_turn>{{ m.role }}: {{ m.content }}<end_of_turn>{% endfor %}"
     "{% if add_generation_prompt %}<start_of_turn>assistant: {% endif %}"
@@ -78,13 +84,17 @@ def check(directory):
     merged, loading = kind.from_pretrained(directory / "merged", output_loading_info=True)
     assert not any(loading.values()) and merged.dtype == torch.float32, loading
     assert hf.AutoTokenizer.from_pretrained(directory / "merged")("a").input_ids
-    own_loss(merged, case)
+    if not case["quantized"]:  # a merged model has the stored base
+        own_loss(merged, case)
     if not (directory / "adapter").exists():
         return
     config = hf.AutoConfig.from_pretrained(directory / "adapter/base_config.json")
-    base = kind.from_pretrained(case["source"], dtype=torch.float32, config=config)
+    four_bits = {"quantization_config": hf.BitsAndBytesConfig(**QLORA), "device_map": "cpu"} if case["quantized"] else {}
+    base = kind.from_pretrained(case["source"], dtype=torch.float32, config=config, **four_bits)
     adapted = PeftModel.from_pretrained(base, directory / "adapter", is_trainable=True, strict_adapter_check="error")
-    own_loss(adapted.eval(), case).backward()
+    for module in adapted.eval().modules():
+        module.training = hasattr(module, "quant_state")  # else bitsandbytes may take a kernel without a gradient
+    own_loss(adapted, case).backward()
     ours = load_file(directory / "gradient/adapter_model.safetensors")
     theirs = {name.replace(".default", ""): p.grad for name, p in adapted.named_parameters() if case["trained"] in name}
     error = sum((case["scale"] * ours[name] - gradient).square().sum() for name, gradient in theirs.items())
@@ -98,7 +108,11 @@ if __name__ == "__main__":
     print("written", flush=True)
     for line in sys.stdin:
         try:
-            check(Path(line.strip()))
+            name, _, argument = line.strip().partition(" ")
+            if name == "export":
+                check(Path(argument))
+            else:
+                getattr(memory_checks, name)(Path(argument))
             print("agrees", flush=True)
-        except (AssertionError, LookupError, OSError, RuntimeError, TypeError, ValueError):
+        except (AssertionError, AttributeError, LookupError, MemoryError, OSError, RuntimeError, TypeError, ValueError):
             print(repr(traceback.format_exc()), flush=True)

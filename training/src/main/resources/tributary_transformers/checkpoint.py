@@ -1,6 +1,9 @@
 """Builds a model from a configuration and tensors. transformers is given no path and no name to look up."""
 
+from __future__ import annotations
+
 import json
+from functools import partial
 from typing import Any
 
 import torch
@@ -8,6 +11,7 @@ import transformers
 from transformers.models.auto import modeling_auto as auto
 
 from . import Json, RefusedError
+from .frozen import Frozen, Store
 
 TYPES = {
     "F64": torch.float64,
@@ -100,27 +104,42 @@ def model_class(config: Any, head: str) -> Any:
     raise RefusedError(f"transformers has no {head} head for {config.model_type}: take another objective or model")
 
 
+def read_tensor(file: str, start: int, entry: Json, _wanted: torch.dtype | None = None) -> torch.Tensor:
+    tensor = torch.empty(entry["shape"], dtype=TYPES[entry["dtype"]])
+    with open(file, "rb") as opened:
+        opened.seek(start + entry["data_offsets"][0])
+        if opened.readinto(tensor.view(-1).view(torch.uint8).numpy().data) < tensor.nbytes:
+            raise RefusedError("the file of the base model is cut short: fetch it again")
+    return tensor
+
+
 def read_tensors(shards: list[Json]) -> dict[str, torch.Tensor]:
-    """The library for safetensors cannot begin inside a file. Java has checked these headers."""
-    tensors = {}
+    """Matrices stay in the file until they are used, so a base never has to fit into the host's memory.
+
+    The library for safetensors cannot begin inside a file. Java has checked these headers.
+    """
+    tensors: dict[str, torch.Tensor] = {}
     for shard in shards:
         with open(shard["file"], "rb") as file:
             file.seek(shard["start"])
             header = json.loads(file.read(int.from_bytes(file.read(8), "little")))
-            header.pop("__metadata__", None)
             first = file.tell()
-            for name, entry in header.items():
-                if entry["dtype"] not in TYPES:
-                    raise RefusedError(f"{name} is stored as {entry['dtype']}: name a checkpoint that is not quantized")
-                tensor = torch.empty(entry["shape"], dtype=TYPES[entry["dtype"]])
-                file.seek(first + entry["data_offsets"][0])
-                file.readinto(tensor.view(-1).view(torch.uint8).numpy().data)
-                tensors[name] = tensor.float() if tensor.is_floating_point() else tensor
+        header.pop("__metadata__", None)
+        for name, entry in header.items():
+            if entry["dtype"] not in TYPES:
+                raise RefusedError(f"{name} is stored as {entry['dtype']}: name a checkpoint that is not quantized")
+            read = partial(read_tensor, shard["file"], first, entry)
+            if not TYPES[entry["dtype"]].is_floating_point:
+                tensors[name] = read()
+            elif len(entry["shape"]) < 2 or entry["dtype"] == "F64":
+                tensors[name] = read().float()
+            else:
+                tensors[name] = Frozen(Store(read), torch.empty(entry["shape"], device="meta"), torch.device("cpu"))
     return tensors
 
 
 def load(source: Json) -> tuple[Any, set[str]]:
-    """Returns the model in float32 without dropout, and the parameters that the checkpoint has not filled."""
+    """Returns a model that computes in float32 without dropout, and the parameters that the checkpoint has not filled."""
     config, head = configuration(source["config"]), source["head"]
     kind = model_class(config, head)
     if kind.config_class is config.sub_configs.get("text_config"):

@@ -7,7 +7,7 @@ from typing import Any
 import torch
 from torch.nn import functional
 
-from . import Json, RefusedError
+from . import Json, RefusedError, is_out_of_memory
 
 NO_TARGET = -1
 CPU_TOKENS, GPU_TOKENS, MOST_LOGITS = 512, 2048, 1 << 27
@@ -17,7 +17,9 @@ def agrees(compute: Callable[[], torch.Tensor], expected: torch.Tensor) -> bool:
     """Whether a shortcut works for an architecture."""
     try:
         found = compute()
-    except (AssertionError, AttributeError, LookupError, RuntimeError, TypeError, ValueError):
+    except (AssertionError, AttributeError, LookupError, RuntimeError, TypeError, ValueError) as error:
+        if is_out_of_memory(error):  # that says nothing about the architecture
+            raise
         return False
     return found.shape == expected.shape and bool((found - expected).norm() <= 1e-4 * expected.norm())
 
@@ -32,6 +34,9 @@ class Forward:
         self.reads_source = head == "causal-lm" and model.config.is_encoder_decoder
         self.vocabulary = int(getattr(self.text, "vocab_size", 0) or len(model.get_input_embeddings().weight))
         self.pads = self.slices = False
+        tokens = CPU_TOKENS if model.device.type == "cpu" else GPU_TOKENS
+        self.max_tokens = min(tokens, MOST_LOGITS // (self.vocabulary if self.language else 1))
+        self.last_examples = self.last_tokens = 0  # of the micro-batch that was begun last
 
     def token(self, *roles: str) -> int:
         """The id of the first role that the configuration states."""
@@ -62,15 +67,23 @@ class Forward:
     def micro_batches(self, examples: list[Json]) -> Iterator[list[int]]:
         """The indices of examples of similar length, as many as are computed at once."""
         on_cpu = self.model.device.type == "cpu"
-        room = min(CPU_TOKENS if on_cpu else GPU_TOKENS, MOST_LOGITS // (self.vocabulary if self.language else 1))
         lengths = [len(each["tokens"]) + len(each["source"]) for each in examples]
         left = sorted(range(len(examples)), key=lambda index: -lengths[index])
         while left:
             longest = lengths[left[0]]
-            taken = left[: max(1, room // longest) if self.pads else 1]
+            taken = left[: max(1, self.max_tokens // longest) if self.pads else 1]
             taken = [index for index in taken if not on_cpu or lengths[index] >= 0.7 * longest - 4]
+            self.last_examples, self.last_tokens = len(taken), len(taken) * longest
             yield taken
             left = left[len(taken) :]
+        self.last_examples = 0
+
+    def halve(self) -> bool:
+        """Allows half of the last micro-batch from now on. False if that had only one example."""
+        if self.last_examples < 2:
+            return False
+        self.max_tokens, self.last_examples = self.last_tokens // 2, 0
+        return True
 
     def padded(self, rows: list[list[int]], filler: int) -> torch.Tensor:
         # On a GPU, an index beyond the vocabulary would spoil the process for all later examples.

@@ -10,7 +10,7 @@ import traceback
 from importlib import metadata
 from typing import TYPE_CHECKING
 
-from . import Json, RefusedError
+from . import Json, RefusedError, is_out_of_memory
 
 if TYPE_CHECKING:
     from .session import Session
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 OLDEST = {"torch": (2, 4), "transformers": (5, 0), "peft": (0, 18)}
 INSTALL = 'python -m pip install --upgrade torch "transformers>=5" peft'
 FORBIDDEN_EVENTS = frozenset({"socket.connect", "socket.getaddrinfo", "socket.sendto", "pickle.find_class"})
-WITHOUT_DATA = frozenset({"hello", "check", "describe", "load", "export"})
+WITHOUT_DATA = frozenset({"hello", "check", "describe", "quantizes", "load", "trial", "export"})
 
 
 def forbid(event: str, _arguments: tuple[object, ...]) -> None:
@@ -71,8 +71,8 @@ def reason(word: str, error: Exception) -> str:
     kind = type(error).__name__
     if isinstance(error, RefusedError):
         return str(error)
-    if "MemoryError" in kind or "can't allocate memory" in str(error):
-        return "the memory is full: lower model.context-length, or take a smaller model"
+    if is_out_of_memory(error):
+        return "the memory is full: free some, lower model.context-length, or take a smaller or a quantized model"
     if isinstance(error, OSError) and error.errno:  # its text has a path
         return f"a file cannot be used ({os.strerror(error.errno)}): check the disk"
     if word in WITHOUT_DATA:

@@ -1,18 +1,20 @@
 """The requests. One model is loaded at a time."""
 
-import gc
 import warnings
+from collections.abc import Callable
+from functools import partial
 from importlib import metadata
 from typing import Any
 
 import torch
 import transformers
 
-from . import Json, RefusedError, checkpoint
+from . import Json, RefusedError, checkpoint, nf4
 from .decoding import Decoder
 from .describe import describe
 from .export import export, tokenizer_class
 from .forward import NO_TARGET, Forward
+from .memory import Memory, release
 from .tuned import Tuned
 
 NOTHING = torch.empty(0)
@@ -22,22 +24,37 @@ class Loaded:
     """A loss that is not finite is answered as null, because JSON has no NaN."""
 
     def __init__(self, order: Json, values: torch.Tensor, device: torch.device, bf16: bool) -> None:
-        self.tuned, self.bf16 = Tuned(order, values, device), bf16
+        self.tuned, self.bf16 = Tuned(order, values, device, bf16), bf16
         self.forward = Forward(self.tuned.model, order["source"]["head"])
         self.forward.choose_shortcuts()
+        self.memory, self.outputs = Memory(self.forward), order["source"]["outputs"] or 0
         self.decoder: Decoder | None = None
-        if order["trains"]:  # a private task cannot report an error once it reads records
-            example = {**self.forward.invented(8), "values": [0] * (order["source"]["outputs"] or 0)}
-            self.gradient({"examples": [example], "targets": 1})
+
+    def answer(self, word: str, body: Json) -> tuple[Json, torch.Tensor]:
+        if word == "trial":
+            word, body = self.longest(body["length"], body["trains"])
+            self.answer(word, body)
+            return {}, NOTHING
+        compute: Callable[[], tuple[Json, torch.Tensor]] = partial(getattr(self, word), body)
+        return self.memory.fitted(compute, differentiates=word == "gradient") if "examples" in body else compute()
+
+    def longest(self, length: int, trains: bool) -> tuple[str, Json]:
+        """The request for one invented example that needs the most memory: every token is there, and is a target."""
+        targets = [0] * (length if self.forward.per_token else 1)
+        example = {**self.forward.invented(length), "targets": targets, "values": [0] * self.outputs}
+        word = "gradient" if trains else "score" if self.forward.language else "logits"
+        return word, {"examples": [example], "targets": len(targets)}
 
     def gradient(self, body: Json) -> tuple[Json, torch.Tensor]:
         flat = torch.zeros(self.tuned.count, device=self.tuned.device)
         total = flat.new_zeros((), dtype=torch.float64)
         for indices in self.forward.micro_batches(body["examples"]):
             examples = [body["examples"][index] for index in indices]
-            with torch.autocast(flat.device.type, torch.bfloat16) if self.bf16 else torch.enable_grad():
-                logits = self.forward.logits(examples)
-            loss = self.forward.loss(logits, examples) / body["targets"]
+            with self.memory.bounded():
+                with torch.autocast(flat.device.type, torch.bfloat16) if self.bf16 else torch.enable_grad():
+                    logits = self.forward.logits(examples)
+                loss = self.forward.loss(logits, examples) / body["targets"]
+            del logits  # the backward pass does not need them, and they are the largest tensor
             self.tuned.add_gradient(loss, flat)
             total += loss.detach()
         return {"loss": total.item() if total.isfinite() else None}, flat
@@ -98,6 +115,8 @@ class Session:
             answer = {"software": f"{versions} on {self.device}, {'bf16' if self.bf16 else 'float32'}"}
         elif word == "check":
             checkpoint.configuration(body["config"])
+        elif word == "quantizes":
+            nf4.require(self.device)
         elif word == "describe":
             answer = {"model": describe(body["source"], body["keepsHead"])}
         elif word == "load":
@@ -105,12 +124,11 @@ class Session:
             self.loaded = Loaded(body, values, self.device, self.bf16)
         elif word == "unload":
             self.loaded = None
-            gc.collect()
-            torch.cuda.empty_cache()
+            release()
         elif self.loaded is None:
             raise RefusedError(f"{word} is asked before a model is loaded")
         else:
             if given:
                 self.loaded.tuned.assign(values)
-            answer, result = getattr(self.loaded, word)(body)
+            answer, result = self.loaded.answer(word, body)
         return answer, result.cpu().contiguous().view(-1).numpy().data

@@ -6,7 +6,7 @@ import peft
 import torch
 import transformers
 
-from . import Json, RefusedError, checkpoint
+from . import Json, RefusedError, checkpoint, nf4, placement
 
 
 class Binding:
@@ -30,7 +30,10 @@ class Binding:
 
 
 class Tuned:
-    def __init__(self, order: Json, first_values: torch.Tensor, device: torch.device) -> None:
+    def __init__(self, order: Json, first_values: torch.Tensor, device: torch.device, bf16: bool) -> None:
+        quantized = order["base"] == "nf4"
+        if quantized:
+            nf4.require(device)
         self.model, unfilled = checkpoint.load(order["source"])
         self.count, self.device = order["count"], device
         names = [place["name"] for place in order["bindings"]]
@@ -42,16 +45,19 @@ class Tuned:
                     "install the version with which the job was submitted"
                 )
         checkpoint.require_filled(unfilled - {place["name"] for place in order["bindings"] if not place["adds"]})
+        in_float32 = list(known) if order["base"] == "float32" else [name for name in names if name in known]
+        del known  # it would keep each parameter that is replaced
+        placement.place(self.model, device, in_float32, bf16=bf16, quantized=quantized)
         self.adapted = [name.removesuffix(".lora_A.weight") for name in names if ".lora_A." in name]
         self.adapter: Any = None
         if self.adapted:
             config = peft.LoraConfig(r=order["rank"], lora_alpha=order["alpha"], target_modules=self.adapted)
             self.adapter = peft.get_peft_model(self.model, config)
-        self.model.to(device).eval().requires_grad_(False)
-        known = {}
-        for name, parameter in self.model.named_parameters(remove_duplicate=False):
-            parameter.data = parameter.data.contiguous()
-            known[name.replace(".default.", ".").replace(".base_layer.", ".")] = parameter
+        self.model.eval().requires_grad_(False)
+        known = {
+            name.replace(".default.", ".").replace(".base_layer.", "."): parameter
+            for name, parameter in self.model.named_parameters(remove_duplicate=False)
+        }
         self.bindings = [Binding(place, known[place["name"]]) for place in order["bindings"]]
         self.trained = [binding for binding in self.bindings if binding.place["trained"]]
         first_values = first_values.to(device)

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.TransformerConfig;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
@@ -85,6 +88,18 @@ class JobFieldsTest {
     }
     ObjectNode job = yaml(SMALLEST);
     job.setAll(example);
+    if (job.get("model").has("from")) {
+      TransformerConfig pretrained =
+          TransformerConfig.preset("gpt-tiny")
+              .edit()
+              .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
+              .build();
+      UnresolvedJob named =
+          UnresolvedJob.of(job.toString().getBytes(StandardCharsets.UTF_8), row.getValue())
+              .orElseThrow();
+      assertThat(named.resolved(pretrained, null, () -> 2)).isNotNull();
+      return;
+    }
     assertThat(
             ConfigReader.readJson(
                 job.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, row.getValue()))

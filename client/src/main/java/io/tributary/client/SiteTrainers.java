@@ -223,6 +223,13 @@ public final class SiteTrainers implements LocalTrainer {
         : new TableColumns(Table.read(source, DataLimits.standard(), true), null, job.analysis());
   }
 
+  /** Refuses a job whose engine or libraries this site lacks. It needs no base model. */
+  void requireEngine(JobSpec job) {
+    if (pretrained != null) {
+      pretrained.requireAble(job.modelConfig());
+    }
+  }
+
   private LocalTrainer trainer(JobSpec job) {
     if (job.asksStatistics()) {
       return statistics;
@@ -233,9 +240,7 @@ public final class SiteTrainers implements LocalTrainer {
             "this site has no texts and no table: its own file states no data, so it takes jobs"
                 + " with model.external alone");
       }
-      if (pretrained != null) {
-        pretrained.requireAble(job.modelConfig());
-      }
+      requireEngine(job);
       return texts;
     }
     LocalTrainer trainer = byProgram.get(external.program());

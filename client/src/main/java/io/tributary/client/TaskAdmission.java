@@ -112,6 +112,9 @@ final class TaskAdmission {
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
       return Optional.empty(); // admit says why
     }
+    if (trainer instanceof SiteTrainers site) {
+      site.requireEngine(job);
+    }
     return storage
         .bases()
         .filter(bases -> !bases.has(job.model().base()))

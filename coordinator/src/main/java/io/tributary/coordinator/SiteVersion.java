@@ -35,6 +35,9 @@ record SiteVersion(List<String> capabilities) {
                     job.correctsExternally() ? Caller.CORRECTIONS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     needsPeft(job.model()) ? Caller.PEFT : null,
+                    job.model().tuning() != null && job.model().tuning().quantization() != null
+                        ? Caller.QUANTIZED_BASES
+                        : null,
                     job.model().external() != null && job.model().external().settings() != null
                         ? Caller.TRAINER_SETTINGS
                         : null,

@@ -12,6 +12,7 @@ import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.training.jobs.MergedBase;
 import java.nio.file.Path;
 import java.util.List;
@@ -159,6 +160,10 @@ final class ModelCommand extends Noun {
             directory
                 + (description.recurrent() == null ? " holds a model" : " holds a recurrent model,")
                 + " without adapters");
+      }
+      if (TuningRules.quantizesBase(config)) {
+        throw UserErrorException.usage(
+            "model.tuning.quantization is nf4, and rounding a merged base to 4 bits would lose much of the adapters: use the model as it is, or `tributary model export`");
       }
       TransformerConfig merged =
           config.base() == null

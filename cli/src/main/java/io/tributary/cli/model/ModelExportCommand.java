@@ -5,6 +5,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TuningRules;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.pretrained.CheckpointImport;
@@ -89,6 +90,13 @@ final class ModelExportCommand extends Verb {
       err()
           .println(
               "warning: XGBoost tells the format by the name of the file: let it end in .json");
+    }
+    if (TuningRules.quantizesBase(description.config())) {
+      err()
+          .println(
+              format == ModelExport.Format.PEFT
+                  ? "note: the adapter was trained on a 4-bit base: for the same answers, load the base with BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)"
+                  : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
     }
     Exported exported =
         new Exported(

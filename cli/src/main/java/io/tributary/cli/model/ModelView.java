@@ -9,6 +9,8 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.io.PrintWriter;
@@ -51,7 +53,8 @@ public record ModelView(
       long trainable,
       double trainableShare,
       long bytesPerUpdate,
-      @JsonInclude(JsonInclude.Include.NON_NULL) BaseModel base) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) BaseModel base,
+      @JsonInclude(JsonInclude.Include.NON_NULL) TuningRules.Quantization quantization) {}
 
   /** A tensor; where it is trainable, updates carry it. */
   public record Tensor(String name, List<Integer> shape, int parameters, boolean trainable) {}
@@ -79,7 +82,10 @@ public record ModelView(
             trainable,
             (double) trainable / layout.valueCount(),
             UpdateRules.DEFAULT.encoding().byteCount(trainable),
-            description.config().base()),
+            description.config().base(),
+            text instanceof TransformerConfig transformer
+                ? transformer.tuning().quantization()
+                : null),
         layout.tensors().stream().map(ModelView::tensor).toList(),
         description.table());
   }
@@ -136,6 +142,13 @@ public record ModelView(
     if (summary.base() != null) {
       fact(out, "base model", "%s", summary.base());
       fact(out, "base digest", "%s", summary.base().digest());
+    }
+    if (summary.quantization() != null) {
+      fact(
+          out,
+          "quantization",
+          "%s: the base is held in 4 bits, by PyTorch and bitsandbytes",
+          summary.quantization());
     }
     fact(out, "parameters", "%,d", summary.parameters());
     fact(out, "trained", "%,d (%.2f %%)", summary.trainable(), PERCENT * summary.trainableShare());

@@ -6,6 +6,7 @@ import io.tributary.common.model.Architecture;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
@@ -26,6 +27,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   private final boolean prefersPyTorch;
   private final TorchRuntime runtime; // null with engine: dl4j
   private volatile boolean installed;
+  private volatile boolean quantizes;
 
   /**
    * Starts nothing yet.
@@ -69,6 +71,11 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
           "this model of model_type %s needs the PyTorch engine: this site must run `%s` and state engine: {kind: pytorch, python: PATH} in its file"
               .formatted(model.base().architecture().type(), TorchRuntime.INSTALL));
     }
+    if (rules.kind() == EngineRules.Kind.DL4J && TuningRules.quantizesBase(model)) {
+      throw new TaskRefusedException(
+          "model.tuning.quantization needs the PyTorch engine: this site must run `%s bitsandbytes` and state engine: {kind: pytorch, python: PATH} in its file"
+              .formatted(TorchRuntime.INSTALL));
+    }
   }
 
   /**
@@ -81,10 +88,15 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
       runtime.require();
       installed = true;
     }
+    if (!quantizes && TuningRules.quantizesBase(model)) {
+      runtime.requireQuantization();
+      quantizes = true;
+    }
   }
 
   private boolean needsPyTorch(ModelConfig model) {
     return Architecture.of(model).isPresent()
+        || TuningRules.quantizesBase(model)
         || (model.base() != null && rules.kind() == EngineRules.Kind.PYTORCH);
   }
 

@@ -268,6 +268,9 @@ public record TransformerConfig(
   }
 
   private void requireTuning() {
+    if (base == null) {
+      Checks.absent("model.tuning.quantization", tuning.quantization(), "model.from");
+    }
     if (tuning.kind() == TuningRules.Kind.HEAD_ONLY && head.languageModel() && head.tied()) {
       throw new IllegalArgumentException(
           "model.tuning.kind is head-only but the head is the token embedding: set"

@@ -13,6 +13,8 @@ import java.util.List;
  * @param freezeEmbeddings full: whether token and position embeddings stay; default false
  * @param freezeA lora: true keeps the first matrix at its random start (FFA-LoRA: Sun et al.,
  *     2024), so that the mean of the sites' adapters is exact; null otherwise
+ * @param quantization lora with a base model: how its frozen linear layers are held; null for as
+ *     they are stored
  */
 public record TuningRules(
     Kind kind,
@@ -20,7 +22,8 @@ public record TuningRules(
     Double alpha,
     List<String> targets,
     Boolean freezeEmbeddings,
-    Boolean freezeA) {
+    Boolean freezeA,
+    Quantization quantization) {
   /** Everything is trained. */
   public static final TuningRules FULL = new TuningRules(null, null, null, null, null);
 
@@ -63,6 +66,17 @@ public record TuningRules(
     }
   }
 
+  /** How the frozen linear layers of a base model are rounded. */
+  public enum Quantization {
+    /** 4-bit NormalFloat with double quantization (Dettmers et al., QLoRA, 2023). */
+    NF4;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
   /** Fills defaults and checks that every value belongs to the kind. */
   public TuningRules {
     kind = kind == null ? Kind.FULL : kind;
@@ -88,6 +102,7 @@ public record TuningRules(
       Checks.absent("model.tuning.alpha", alpha, "tuning.kind lora");
       Checks.absent("model.tuning.targets", targets, "tuning.kind lora");
       Checks.absent("model.tuning.freeze-a", freezeA, "tuning.kind lora");
+      Checks.absent("model.tuning.quantization", quantization, "tuning.kind lora");
     }
     freezeA = Boolean.TRUE.equals(freezeA) ? freezeA : null; // one job, one digest
 
@@ -96,6 +111,23 @@ public record TuningRules(
     } else {
       Checks.absent("model.tuning.freeze-embeddings", freezeEmbeddings, "tuning.kind full");
     }
+  }
+
+  /** Rules that leave a base model as it is stored. */
+  public TuningRules(
+      Kind kind,
+      Integer rank,
+      Double alpha,
+      List<String> targets,
+      Boolean freezeEmbeddings,
+      Boolean freezeA) {
+    this(kind, rank, alpha, targets, freezeEmbeddings, freezeA, null);
+  }
+
+  /** Whether a model's job asks for a quantized base, which only the PyTorch engine computes. */
+  public static boolean quantizesBase(ModelConfig model) {
+    return model instanceof TransformerConfig transformer
+        && transformer.tuning().quantization() != null;
   }
 
   /** Rules that train both matrices of an adapter. */
@@ -111,7 +143,7 @@ public record TuningRules(
 
   /** The same adapters with A frozen. */
   public TuningRules withFrozenA() {
-    return new TuningRules(kind, rank, alpha, targets, freezeEmbeddings, true);
+    return new TuningRules(kind, rank, alpha, targets, freezeEmbeddings, true, quantization);
   }
 
   /** Adapters on these layers. */

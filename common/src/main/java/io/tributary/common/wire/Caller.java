@@ -36,6 +36,9 @@ public record Caller(
    */
   public static final String PEFT = "peft/1";
 
+  /** The same for a job with {@code model.tuning.quantization}. */
+  public static final String QUANTIZED_BASES = "quantized-bases/1";
+
   /** The same for SCAFFOLD, FedDyn or Ditto with {@code model.external}. */
   public static final String CORRECTIONS = "external-corrections/1";
 
@@ -71,6 +74,7 @@ public record Caller(
           CORRECTIONS,
           TEXT_TASKS,
           PEFT,
+          QUANTIZED_BASES,
           TRAINER_SETTINGS,
           TASK_JOBS);
 
@@ -94,6 +98,7 @@ public record Caller(
           CORRECTIONS,
           TEXT_TASKS,
           PEFT,
+          QUANTIZED_BASES,
           TRAINER_SETTINGS,
           TASK_JOBS,
           JOB_NEWS,

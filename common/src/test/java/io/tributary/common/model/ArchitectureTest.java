@@ -3,8 +3,10 @@ package io.tributary.common.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -68,5 +70,43 @@ class ArchitectureTest {
     assertThatThrownBy(
             () -> StartingWeights.requireSameMeaning(model(LORA), model(LORA.withFrozenA())))
         .hasMessageContaining("freeze-a");
+  }
+
+  private static TuningRules quantized(TuningRules plain) {
+    return new TuningRules(
+        plain.kind(),
+        plain.rank(),
+        plain.alpha(),
+        plain.targets(),
+        null,
+        null,
+        TuningRules.Quantization.NF4);
+  }
+
+  @Test
+  void quantizationIsWrittenOnlyWhereAJobStatesIt() {
+    assertThat(new String(ConfigReader.toCanonicalJson(model(LORA)), StandardCharsets.UTF_8))
+        .doesNotContain("quantization");
+    byte[] json = ConfigReader.toCanonicalJson(quantized(LORA).withFrozenA());
+    assertThat(new String(json, StandardCharsets.UTF_8)).contains("\"quantization\":\"nf4\"");
+    assertThat(ConfigReader.readJson(json, TuningRules.class, "the job"))
+        .isEqualTo(
+            new TuningRules(
+                TuningRules.Kind.LORA,
+                2,
+                4.0,
+                LORA.targets(),
+                null,
+                true,
+                TuningRules.Quantization.NF4));
+  }
+
+  @Test
+  void onlyLoraOnABaseModelCanBeQuantized() {
+    assertThat(TuningRules.quantizesBase(model(quantized(LORA)))).isTrue();
+    assertThatThrownBy(() -> quantized(TuningRules.FULL))
+        .hasMessageContainingAll("model.tuning.quantization", "lora");
+    assertThatThrownBy(() -> model(quantized(LORA)).edit().base(null).build())
+        .hasMessageContainingAll("model.tuning.quantization", "model.from");
   }
 }

@@ -4,6 +4,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TuningRules;
 import java.io.File;
 import java.util.Locale;
 import java.util.Map;
@@ -31,7 +32,9 @@ public final class LocalTorch {
       throw UserErrorException.usage(
           "TRIBUTARY_ENGINE is " + OneLine.of(engine) + " but must be dl4j or pytorch");
     }
-    return engine.equals("pytorch") || Architecture.of(model).isPresent();
+    return engine.equals("pytorch")
+        || Architecture.of(model).isPresent()
+        || TuningRules.quantizesBase(model);
   }
 
   /** Shared by the whole process: never close it. */

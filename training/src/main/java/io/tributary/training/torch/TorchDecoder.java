@@ -43,7 +43,7 @@ public final class TorchDecoder implements DecodingEngine {
     this.windows = new ContextWindows(sequences, positions, config.vocabularySize());
     this.sources = new ContextWindows(sequences, positions, config.vocabularySize());
     this.logits = new float[Math.multiplyExact(sequences, config.vocabularySize())];
-    this.model = new TorchModel(runtime, config, ComputeThreads.count(), false);
+    this.model = new TorchModel(runtime, config, ComputeThreads.count(), TorchModel.Use.INFERENCE);
   }
 
   @Override

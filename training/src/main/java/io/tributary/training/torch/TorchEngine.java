@@ -28,10 +28,15 @@ public final class TorchEngine implements LanguageModelEngine {
   /** The sum of a language model's losses, and how many of its likeliest tokens were right. */
   public record Score(double loss, long right) {}
 
-  /** Loads the model. */
+  /** Loads the model. For training, it also tries whether an example of full length fits. */
   public TorchEngine(TorchRuntime runtime, TransformerConfig config, boolean forTraining) {
     this.config = config;
-    this.model = new TorchModel(runtime, config, ComputeThreads.count(), forTraining);
+    this.model =
+        new TorchModel(
+            runtime,
+            config,
+            ComputeThreads.count(),
+            forTraining ? TorchModel.Use.TRAINING : TorchModel.Use.INFERENCE);
   }
 
   @Override
@@ -42,6 +47,15 @@ public final class TorchEngine implements LanguageModelEngine {
             Map.of("examples", examples(batch, batch::target), "targets", batch.targetCount()),
             parameters,
             gradient));
+  }
+
+  /**
+   * Throws unless an invented example of the full context length can be computed now.
+   *
+   * @param trains whether its gradient is computed too
+   */
+  public void trial(float[] parameters, boolean trains) {
+    model.ask("trial", model.trial(trains), parameters, TorchProcess.NOTHING);
   }
 
   /** Whether it is a language model, whose logits are too many to fetch. */

@@ -29,7 +29,8 @@ public record TorchExport(
     order.put("name", config.base().name());
     order.put("revision", config.base().revision());
     try (TorchModel model =
-        new TorchModel(LocalTorch.runtime(), config, ComputeThreads.count(), false)) {
+        new TorchModel(
+            LocalTorch.runtime(), config, ComputeThreads.count(), TorchModel.Use.EXPORT)) {
       return model.ask("export", order, weights, TorchProcess.NOTHING).path("tokenizer").asText();
     }
   }

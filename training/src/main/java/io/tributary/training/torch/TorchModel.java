@@ -10,6 +10,8 @@ import io.tributary.training.pretrained.BaseSource;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +23,7 @@ final class TorchModel implements AutoCloseable {
   private final TorchRuntime runtime;
   private final TransformerConfig config;
   private final int threads;
-  private final boolean trains;
+  private final Use use;
   private final ReentrantLock turn = new ReentrantLock();
   private volatile @Nullable TorchProcess process;
   private volatile boolean closed;
@@ -34,17 +36,25 @@ final class TorchModel implements AutoCloseable {
       @Nullable Integer rank,
       @Nullable Double alpha,
       int threads,
-      boolean trains) {}
+      String base) {}
+
+  /** What a model is loaded for. */
+  enum Use {
+    TRAINING,
+    INFERENCE,
+    /** Its weights are all float32, and never quantized. */
+    EXPORT
+  }
 
   /**
    * Loads it at once: what fails whatever the data is must fail before a private task reads a
    * record.
    */
-  TorchModel(TorchRuntime runtime, TransformerConfig config, int threads, boolean trains) {
+  TorchModel(TorchRuntime runtime, TransformerConfig config, int threads, Use use) {
     this.runtime = runtime;
     this.config = config;
     this.threads = threads;
-    this.trains = trains;
+    this.use = use;
     try {
       load();
     } catch (IOException e) {
@@ -70,11 +80,17 @@ final class TorchModel implements AutoCloseable {
             config.tuning().rank(),
             config.tuning().alpha(),
             threads,
-            trains);
+            use == Use.EXPORT
+                ? "float32"
+                : Objects.toString(config.tuning().quantization(), "stored"));
     TorchProcess taken = runtime.take();
     try {
       runtime.accepted(
           taken.ask("load", load, FrozenAdapters.completed(layout, first), TorchProcess.NOTHING));
+      if (use == Use.TRAINING) {
+        runtime.accepted(
+            taken.ask("trial", trial(true), TorchProcess.NOTHING, TorchProcess.NOTHING));
+      }
     } catch (RuntimeException e) {
       runtime.giveBack(taken);
       throw e;
@@ -82,6 +98,11 @@ final class TorchModel implements AutoCloseable {
     sent = first;
     process = taken;
     return taken;
+  }
+
+  /** The body of a request to compute one invented example of the job's context length. */
+  Map<String, Object> trial(boolean trains) {
+    return Map.of("length", config.contextLength(), "trains", trains);
   }
 
   /** Asks the model with these parameters, which travel only when they have changed. */

@@ -68,6 +68,11 @@ public final class TorchRuntime implements AutoCloseable {
     giveBack(take());
   }
 
+  /** Throws unless the libraries are there, and bitsandbytes works on the device. */
+  public void requireQuantization() {
+    accepted(ask("quantizes", Map.of()));
+  }
+
   /** Asks something that needs no loaded model. */
   JsonNode ask(String word, Object body) {
     TorchProcess process = take();

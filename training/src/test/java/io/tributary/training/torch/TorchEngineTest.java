@@ -171,6 +171,7 @@ class TorchEngineTest {
     double loss;
     try (TorchEngine torch = torch(config)) {
       loss = torch.lossAndGradient(weights, data.batch(), gradient);
+      torch.trial(weights, false);
       if (torch.scoresItself()) {
         assertThat(torch.score(weights, data.batch()).loss() / data.batch().targetCount())
             .isCloseTo(loss, within(1e-4));
@@ -194,10 +195,45 @@ class TorchEngineTest {
                 loss * scale,
                 "scale",
                 scale,
+                "quantized",
+                TuningRules.quantizesBase(config),
                 "trained",
                 config.tuning().freezesA() ? "lora_B" : "lora_")));
-    oracle.outputWriter(StandardCharsets.UTF_8).append(out + "\n").flush();
+    assertOracleAgrees("export", out);
+  }
+
+  private static void assertOracleAgrees(String check, Path argument) throws IOException {
+    oracle.outputWriter(StandardCharsets.UTF_8).append(check + " " + argument + "\n").flush();
     assertThat(oracle.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("agrees");
+  }
+
+  /** Llama's A is frozen because its layers share one here, and have one each in PEFT. */
+  @ParameterizedTest
+  @CsvSource({
+    "gemma2, quantization: nf4, text",
+    "t5, quantization: nf4, text",
+    "gpt2, quantization: nf4, text",
+    "llama, 'quantization: nf4, freeze-a: true', text"
+  })
+  void aQuantizedBaseHasTheLossAndGradientOfQloraInTransformers(
+      String type, String tuning, String task, @TempDir Path out) throws IOException {
+    anotherArchitectureIsExportedWithTheLossAndGradientThatItHasHere(type, tuning, task, out);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "the_base_keeps_its_stored_type_and_no_copy_waits_for_the_backward_pass, t5",
+    "the_base_keeps_its_stored_type_and_no_copy_waits_for_the_backward_pass, gpt2",
+    "the_base_keeps_its_stored_type_and_no_copy_waits_for_the_backward_pass, mixtral",
+    "a_weight_that_is_widened_in_parts_gives_the_same_gradient, qwen2",
+    "checkpointing_keeps_less_and_gives_the_same_bits, gemma2",
+    "checkpointing_keeps_less_and_gives_the_same_bits, t5",
+    "a_full_device_halves_the_micro_batch_and_leaves_no_partial_gradient, gemma2",
+    "another_error_is_not_tried_again, gemma2",
+    "the_trial_has_the_whole_context_and_turns_checkpointing_on_before_it_fails, gemma2"
+  })
+  void theProcessPassesItsMemoryCheck(String check, String type) throws IOException {
+    assertOracleAgrees(check, directory.resolve(type));
   }
 
   private static void export(
