@@ -17,6 +17,11 @@ import java.util.function.LongConsumer;
 /**
  * One private task: training or evaluation under a key of its own. All that it returns has its
  * noise. docs/reference/privacy.md has the formulas.
+ *
+ * <p>A record that cannot be computed counts as nothing, because a task that failed on its account
+ * would betray it. So that a full device does not turn a task into pure noise, the task fails by
+ * {@link RecordModel#trial} instead: before the first record, after the last, and in between at
+ * moments that follow from the job and the number of records alone.
  */
 public final class PrivateSteps {
   /** Units of a noisy sum of losses in one nat. */
@@ -24,6 +29,9 @@ public final class PrivateSteps {
 
   private static final double KAPPA_OF_ANSWERS = 1;
   private static final double KAPPA_OF_LANGUAGE = 0.01;
+
+  /** A trial costs as much as a few dozen short texts. */
+  private static final int RECORDS_PER_TRIAL = 512;
 
   private final JobSpec job;
   private final RecordModel model;
@@ -71,7 +79,11 @@ public final class PrivateSteps {
             layout.trainableCount(), isLanguage(job) ? KAPPA_OF_LANGUAGE : KAPPA_OF_ANSWERS, sigma);
     List<TensorSpec> trained = layout.trainableTensors();
     double expected = Math.min(local.batchSize(), records.length);
+    int stepsPerTrial = Math.max(1, RECORDS_PER_TRIAL / local.batchSize());
     for (long step = 0; step < local.steps(); step++) {
+      if (step % stepsPerTrial == 0) {
+        model.trial(true);
+      }
       for (int place : outer.at(step << 32).batch(records.length, local.batchSize())) {
         SecretStream own = inner.at((step << 32) + 1 + place);
         int row =
@@ -93,6 +105,7 @@ public final class PrivateSteps {
       model.reload();
       progress.accept(step + 1);
     }
+    model.trial(true);
     return layout.trainableDelta(start, parameters);
   }
 
@@ -106,6 +119,9 @@ public final class PrivateSteps {
     double most = mostLoss(job);
     long sum = 0;
     for (int place = 0; place < records.length; place++) {
+      if (place % RECORDS_PER_TRIAL == 0) {
+        model.trial(false);
+      }
       SecretStream own = inner.at(1L + place);
       double total = 0;
       for (int row : records[place]) {
@@ -120,6 +136,7 @@ public final class PrivateSteps {
       sum += (long) Math.rint(LOSS_UNITS * Math.min(total / records[place].length, most));
       progress.accept(place + 1L);
     }
+    model.trial(false);
     return sum + outer.gaussian(lossSpread(job, sigma));
   }
 

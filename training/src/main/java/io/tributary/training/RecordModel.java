@@ -34,6 +34,15 @@ public interface RecordModel {
   /** Adds what has been put off. */
   default void flush(NoisySum sum) {}
 
+  /**
+   * Computes an invented record that needs as much memory as any, and throws if that fails. It
+   * reads no record and adds nothing, so a task may fail by it without telling anything of the
+   * data.
+   *
+   * @param trains whether its gradient is computed, and not only its loss
+   */
+  default void trial(boolean trains) {}
+
   /** The mean loss of a row's predictions. */
   double loss(int row, RandomGenerator random);
 }

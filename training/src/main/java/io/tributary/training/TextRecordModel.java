@@ -1,5 +1,7 @@
 package io.tributary.training;
 
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
@@ -8,11 +10,20 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.PackedRecords;
+import io.tributary.training.torch.TorchEngine;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A model of texts on one record at a time. */
 final class TextRecordModel implements RecordModel {
+  private static final Logger LOG = LoggerFactory.getLogger(TextRecordModel.class);
+
   private final TextModelConfig config;
   private final LanguageModelEngine model;
   private final Layout layout;
@@ -20,6 +31,7 @@ final class TextRecordModel implements RecordModel {
   private final RecordExamples texts;
   private final float[] gradient;
   private final Optional<PackedRecords> packed;
+  private final Deque<TokenBatch> waiting = new ArrayDeque<>(); // in the pack, in its order
 
   TextRecordModel(
       TextModelConfig config,
@@ -58,32 +70,117 @@ final class TextRecordModel implements RecordModel {
   @Override
   public void offerGradient(int text, RandomGenerator random, NoisySum sum) {
     TokenBatch one = TokenBatch.of(config, 1);
-    texts.fill(
-        text,
-        false,
-        random,
-        one,
-        () -> {
-          if (model instanceof FrozenHead frozen) {
-            frozen.addClipped(parameters, one, sum);
-          } else if (packed.isEmpty()
-              || !packed.get().offer(one, each -> sum.addRecord(layout, each))) {
-            double unusedLoss = model.lossAndGradient(parameters, one, gradient);
-            sum.addRecord(layout, gradient);
-          }
-        });
+    try {
+      texts.fill(text, false, random, one, () -> offer(one, sum));
+    } catch (OutOfMemoryError e) {
+      throw tooLarge(e);
+    }
   }
 
+  private void offer(TokenBatch one, NoisySum sum) {
+    if (model instanceof FrozenHead frozen) {
+      frozen.addClipped(parameters, one, sum);
+    } else if (!packs(one, sum)) {
+      addAlone(one, sum);
+    }
+  }
+
+  private void addAlone(TokenBatch one, NoisySum sum) {
+    double unusedLoss = model.lossAndGradient(parameters, one, gradient);
+    sum.addRecord(layout, gradient);
+  }
+
+  private boolean packs(TokenBatch one, NoisySum sum) {
+    try {
+      return packed.isPresent() && packed.get().offer(one, addsNext(sum)) && waiting.add(one);
+    } catch (RuntimeException | OutOfMemoryError e) {
+      flush(sum); // the fault may be this record's, or that of the pack before it
+      return false;
+    }
+  }
+
+  private Consumer<float[]> addsNext(NoisySum sum) {
+    return each -> {
+      waiting.removeFirst();
+      sum.addRecord(layout, each);
+    };
+  }
+
+  /** The records of a pack that fails are computed alone, so that none is lost for another. */
   @Override
   public void flush(NoisySum sum) {
-    packed.ifPresent(records -> records.flush(each -> sum.addRecord(layout, each)));
+    try {
+      packed.ifPresent(records -> records.flush(addsNext(sum)));
+    } catch (RuntimeException | OutOfMemoryError e) {
+      LOG.warn("several texts cannot be computed at once: {}", OneLine.of(e));
+    }
+    while (!waiting.isEmpty()) {
+      try {
+        addAlone(waiting.removeFirst(), sum);
+      } catch (RuntimeException | OutOfMemoryError e) {
+        LOG.warn("a text cannot be computed, and counts as nothing: {}", OneLine.of(e));
+      }
+    }
   }
 
   @Override
   public double loss(int text, RandomGenerator random) {
     TokenBatch one = TokenBatch.of(config, 1);
     AnswerEvaluator evaluator = new AnswerEvaluator(config, 1);
-    texts.fill(text, true, random, one, () -> evaluator.add(model, parameters, one));
+    try {
+      texts.fill(text, true, random, one, () -> evaluator.add(model, parameters, one));
+    } catch (OutOfMemoryError e) {
+      throw tooLarge(e);
+    }
     return evaluator.evaluation().totalLoss() / evaluator.evaluation().targetCount();
+  }
+
+  /** As an error it would end the task, and so betray that a long text was drawn. */
+  private static RuntimeException tooLarge(OutOfMemoryError error) {
+    return new IllegalStateException("the memory is full", error);
+  }
+
+  @Override
+  public void trial(boolean trains) {
+    if (model instanceof TorchEngine torch) { // only it knows the tokens that its model insists on
+      torch.trial(parameters, trains);
+      return;
+    }
+    try {
+      TokenBatch longest = longest();
+      if (trains) {
+        double unusedLoss = model.lossAndGradient(parameters, longest, gradient);
+      } else if (config.head().languageModel()) {
+        new AnswerEvaluator(config, 1).add(model, parameters, longest);
+      } else {
+        float[] unusedLogits = model.logits(parameters, longest);
+      }
+    } catch (RuntimeException | OutOfMemoryError e) {
+      LOG.error("an invented text of {} tokens cannot be computed", config.contextLength(), e);
+      throw UserErrorException.failed(
+          "an invented text of %d tokens cannot be computed (%s), so DP-SGD would give only noise: free the device's memory, or lower model.context-length"
+              .formatted(config.contextLength(), e.getClass().getSimpleName()));
+    }
+  }
+
+  /** Every token is there and is a target. They are random, so that no cache answers for them. */
+  private TokenBatch longest() {
+    TokenBatch one = TokenBatch.of(config, 1);
+    RandomGenerator random = new SplittableRandom();
+    for (int position = 0; position < one.length(); position++) {
+      one.setInput(0, position, random.nextInt(config.vocabularySize()));
+      if (one.hasSource()) {
+        one.setSource(0, position, random.nextInt(config.vocabularySize()));
+      }
+      if (config.head().perToken()) {
+        one.setTarget(0, position, 0);
+      }
+    }
+    if (config.head().realTargets()) {
+      one.setValues(0, new float[config.head().classes()]);
+    } else if (!config.head().perToken()) {
+      one.setLabel(0, 0);
+    }
+    return one;
   }
 }

@@ -162,6 +162,18 @@ public final class NetworkTask {
               Nd4j.getRandom().setSeed(random.nextLong());
               return network.loss(examples.batch(new int[] {row}));
             }
+
+            /** Of a program's own examples, not even the shape is known without reading one. */
+            @Override
+            public void trial(boolean trains) {
+              if (examples instanceof NumericExamples rows) {
+                if (trains) {
+                  var unusedGradient = network.gradient(rows.invented());
+                } else {
+                  double unusedLoss = network.loss(rows.invented());
+                }
+              }
+            }
           });
     }
   }

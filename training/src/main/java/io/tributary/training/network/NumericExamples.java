@@ -66,6 +66,14 @@ public final class NumericExamples implements NetworkExamples {
         chosen(features, examples), chosen(answers, examples));
   }
 
+  /** A batch of one row that has the width of every row, and the values of none. */
+  MultiDataSet invented() {
+    float[][] answer = new float[1][answers[0].length];
+    answer[0][0] = 1;
+    return new org.nd4j.linalg.dataset.MultiDataSet(
+        Nd4j.create(new float[1][features[0].length]), Nd4j.create(answer));
+  }
+
   private static INDArray chosen(float[][] rows, int[] examples) {
     float[][] chosen = new float[examples.length][];
     for (int i = 0; i < examples.length; i++) {

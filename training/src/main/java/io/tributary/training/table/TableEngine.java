@@ -15,6 +15,7 @@ import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.engine.ComputeThreads;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
@@ -186,6 +187,19 @@ public final class TableEngine implements AutoCloseable {
       @Override
       public double loss(int row, RandomGenerator random) {
         return forward(row, null);
+      }
+
+      /** Only convolutions are computed on a device, and every image needs the same memory. */
+      @Override
+      public void trial(boolean trains) {
+        if (config.convolves()) {
+          Arrays.fill(one[0], 0);
+          network.dropBy(null);
+          double unusedLoss = meanLoss(network, one, 1, null);
+          if (trains) {
+            network.addClipped(0, new NoisySum(config.layout().trainableCount(), 1, 1));
+          }
+        }
       }
 
       private double forward(int row, RandomGenerator dropout) {
