@@ -585,7 +585,7 @@ final class ClientTasks {
               .orElseThrow()
               .receive(
                   lacks.base(),
-                  Manifest.fromProto(offer.getManifest(), setup.limits()),
+                  Manifest.fromProto(offer.getManifest(), setup.limits().forBases()),
                   () -> agentThread.execute(() -> baseReceived(task)));
       task.state = new State.ReceivingBase(lacks.offer(), lacks.base(), download);
       LOG.info(

@@ -14,6 +14,7 @@ import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.store.Sha256;
@@ -69,7 +70,7 @@ import java.util.stream.Stream;
  * @param unmaskedHistograms whether sums that may be of single rows leave without masks; default
  *     false
  * @param maxBaseBytes largest model with its base model; default: max-model-bytes if that is
- *     stated, else 8 GiB
+ *     stated, else 33 GiB
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -231,10 +232,10 @@ public record SitePolicy(
     maxBaseBytes =
         maxBaseBytes != null
             ? maxBaseBytes
-            : Objects.requireNonNullElse(maxModelBytes, MOST_MODEL_BYTES);
+            : Objects.requireNonNullElse(maxModelBytes, BaseModel.MAX_BYTES + GIB);
     maxModelBytes = maxModelBytes == null ? GIB : maxModelBytes;
     Checks.range("policy.max-model-bytes", maxModelBytes, 1, MOST_MODEL_BYTES);
-    Checks.range("policy.max-base-bytes", maxBaseBytes, 1, MOST_MODEL_BYTES);
+    Checks.range("policy.max-base-bytes", maxBaseBytes, 1, BaseModel.MAX_BYTES + MOST_MODEL_BYTES);
     maxStepsPerTask = maxStepsPerTask == null ? 10_000_000L : maxStepsPerTask;
     Checks.range("policy.max-steps-per-task", maxStepsPerTask, 1, MOST_STEPS);
   }

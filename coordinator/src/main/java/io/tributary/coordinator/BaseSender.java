@@ -43,7 +43,7 @@ final class BaseSender {
 
   BaseSender(Path home, WireLimits limits, CoordinatorCore.Ports ports, ConnectedSites sites) {
     this.bases = new HomeBases(home);
-    this.limits = limits;
+    this.limits = limits.forBases();
     this.ports = ports;
     this.sites = sites;
   }

@@ -3,6 +3,8 @@ package io.tributary.common.model;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.OneLine;
 import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The frozen pretrained model under a fine-tuning job: one immutable file with the weights,
@@ -30,7 +32,7 @@ public record BaseModel(
     ChatFormat chatFormat,
     Architecture architecture) {
   /** The largest file: what the wire carries. */
-  public static final long MAX_BYTES = 8L << 30;
+  public static final long MAX_BYTES = 32L << 30;
 
   /** What follows the digest in the file's name. */
   public static final String SUFFIX = ".base";
@@ -67,6 +69,20 @@ public record BaseModel(
   public BaseModel(
       String name, String revision, String digest, long bytes, boolean pooler, boolean classifier) {
     this(name, revision, digest, bytes, pooler, classifier, null);
+  }
+
+  /** Why a model of so many bytes cannot be a base model, if it cannot. */
+  public static Optional<String> objectionToSize(String name, long bytes) {
+    return bytes <= MAX_BYTES
+        ? Optional.empty()
+        : Optional.of(
+            String.format(
+                Locale.ROOT,
+                "%s has %,d bytes but a base model may have at most %,d (%d GiB): take a smaller model, or one that is stored in 16 bits",
+                OneLine.of(name),
+                bytes,
+                MAX_BYTES,
+                MAX_BYTES >> 30));
   }
 
   /** Where the file is, or would be, in a directory. */

@@ -67,7 +67,7 @@ record CoordinatorGreeting(
                     listener,
                     Optional.of(answer),
                     limits.maxControlFrameBytes(),
-                    limits.maxChunkBytes(),
+                    limits.forBases().maxChunkBytes(),
                     limits.heartbeatIntervalMillis()));
   }
 

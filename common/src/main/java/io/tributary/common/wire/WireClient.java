@@ -268,7 +268,7 @@ public final class WireClient implements AutoCloseable {
                     }
                     SslHandler handshake = TlsContexts.dialing(tls, channel.alloc(), host, port);
                     handshake.setHandshakeTimeoutMillis(limits.handshakeTimeoutMillis());
-                    FrameDecoder decoder = new FrameDecoder(limits);
+                    FrameDecoder decoder = new FrameDecoder(limits.forBases());
                     channel
                         .pipeline()
                         .addLast(handshake, PeerGate.atSite(route.toString(), clock), decoder)

@@ -47,6 +47,9 @@ public record WireLimits(
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;
 
+  /** A manifest has room for 32 GiB in such chunks. */
+  private static final int MAX_BASE_CHUNK_BYTES = 2 * MIB;
+
   /** Room that a frame with a manifest leaves for the rest: the job, the key. */
   private static final int BESIDE_MANIFEST_BYTES = 256 * KIB;
 
@@ -126,6 +129,30 @@ public record WireLimits(
               .formatted(
                   maxChunksPerBlob, digestBytes, maxControlFrameBytes, BESIDE_MANIFEST_BYTES));
     }
+  }
+
+  /**
+   * The bounds of a base model, which is larger than any other blob and so has larger chunks. They
+   * hold only from coordinator to site: what a site can make a coordinator buffer does not grow.
+   */
+  public WireLimits forBases() {
+    return new WireLimits(
+        maxControlFrameBytes,
+        maxHelloFrameBytes,
+        chunkBytes,
+        Math.max(maxChunkBytes, Math.min(2 * maxChunkBytes, MAX_BASE_CHUNK_BYTES)),
+        (long) MAX_BASE_CHUNK_BYTES * DEFAULT.maxChunksPerBlob,
+        maxChunksPerBlob,
+        handshakeTimeoutMillis,
+        heartbeatIntervalMillis,
+        idleTimeoutMillis,
+        closeTimeoutMillis,
+        outboundHighWaterBytes,
+        outboundLowWaterBytes,
+        maxPendingControlBytes,
+        maxTransfersPerConnection,
+        maxConnections,
+        maxConcurrentHandshakes);
   }
 
   /**

@@ -3,7 +3,10 @@ package io.tributary.common.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.wire.v1.ChunkManifest;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
@@ -47,5 +50,22 @@ class WireLimitsTest {
         .hasMessageStartingWith("maxChunksPerBlob is 32768, whose digests take 1048576 bytes");
     assertThatThrownBy(() -> Limits.with(b -> b.maxChunk = b.chunk - 1))
         .hasMessageStartingWith("maxChunkBytes is");
+  }
+
+  @Test
+  void theLargestBaseModelHasAManifestThatASiteAccepts() {
+    WireLimits bases = LIMITS.forBases();
+    int chunkBytes = bases.chunkBytesFor(BaseModel.MAX_BYTES);
+    ChunkManifest offered =
+        ChunkManifest.newBuilder()
+            .setTotalBytes(BaseModel.MAX_BYTES)
+            .setChunkBytes(chunkBytes)
+            .setChunkDigests(ByteString.copyFrom(new byte[16_384 * Digest.BYTES]))
+            .build();
+    assertThat(Manifest.fromProto(offered, bases).chunkOffset(16_383))
+        .isEqualTo((32L << 30) - (2 << 20));
+    assertThatThrownBy(() -> Manifest.fromProto(offered, LIMITS))
+        .as("as an update")
+        .isInstanceOf(ProtocolException.class);
   }
 }

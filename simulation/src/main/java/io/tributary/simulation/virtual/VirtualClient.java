@@ -21,6 +21,7 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -53,6 +54,8 @@ final class VirtualClient implements LocalTrainer {
           Map.of(
               "max-model-bytes",
               8L << 30,
+              "max-base-bytes",
+              BaseModel.MAX_BYTES + (8L << 30),
               "max-steps-per-task",
               1_000_000_000_000L,
               "least-cell",
