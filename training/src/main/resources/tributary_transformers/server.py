@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 OLDEST = {"torch": (2, 4), "transformers": (5, 0), "peft": (0, 18)}
 INSTALL = 'python -m pip install --upgrade torch "transformers>=5" peft'
 FORBIDDEN_EVENTS = frozenset({"socket.connect", "socket.getaddrinfo", "socket.sendto", "pickle.find_class"})
-WITHOUT_DATA = frozenset({"hello", "check", "describe", "quantizes", "load", "trial", "export"})
+WITHOUT_DATA = frozenset({"hello", "check", "outline", "describe", "quantizes", "load", "trial", "export"})
 
 
 def forbid(event: str, _arguments: tuple[object, ...]) -> None:

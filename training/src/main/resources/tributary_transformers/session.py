@@ -15,6 +15,7 @@ from .describe import describe
 from .export import export, tokenizer_class
 from .forward import NO_TARGET, Forward
 from .memory import Memory, release
+from .outline import outline
 from .tuned import Tuned
 
 NOTHING = torch.empty(0)
@@ -117,6 +118,8 @@ class Session:
             checkpoint.configuration(body["config"])
         elif word == "quantizes":
             nf4.require(self.device)
+        elif word == "outline":
+            answer = {"model": outline(body["config"], body["head"])}
         elif word == "describe":
             answer = {"model": describe(body["source"], body["keepsHead"])}
         elif word == "load":

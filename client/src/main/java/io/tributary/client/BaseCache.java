@@ -65,11 +65,10 @@ final class BaseCache {
    * word.
    */
   void keep(BaseModel base) throws IOException {
-    if (!BaseFiles.holds(part(base), base)) {
+    if (!BaseFiles.publish(part(base), base)) {
       Files.deleteIfExists(part(base));
       throw new TaskRefusedException(
           "the base model that came does not have the job's model.base.digest");
     }
-    DurableFiles.publish(part(base), base.in(directory));
   }
 }

@@ -31,9 +31,11 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.Precision;
+import io.tributary.training.finetune.MemoryNeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -223,11 +225,13 @@ public final class SiteTrainers implements LocalTrainer {
         : new TableColumns(Table.read(source, DataLimits.standard(), true), null, job.analysis());
   }
 
-  /** Refuses a job whose engine or libraries this site lacks. It needs no base model. */
-  void requireEngine(JobSpec job) {
-    if (pretrained != null) {
-      pretrained.requireAble(job.modelConfig());
-    }
+  /**
+   * What training a model with a base takes on the engine that gets it here.
+   *
+   * @throws TaskRefusedException if no engine here can compute it
+   */
+  MemoryNeed need(TransformerConfig model) {
+    return pretrained == null ? MemoryNeed.toTrainLocally(model) : pretrained.need(model);
   }
 
   private LocalTrainer trainer(JobSpec job) {
@@ -240,7 +244,9 @@ public final class SiteTrainers implements LocalTrainer {
             "this site has no texts and no table: its own file states no data, so it takes jobs"
                 + " with model.external alone");
       }
-      requireEngine(job);
+      if (pretrained != null) {
+        pretrained.requireAble(job.modelConfig());
+      }
       return texts;
     }
     LocalTrainer trainer = byProgram.get(external.program());

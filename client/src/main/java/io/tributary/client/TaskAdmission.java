@@ -108,17 +108,25 @@ final class TaskAdmission {
       if (job.model().base() == null || setup.policy().objectionToModel(job).isPresent()) {
         return Optional.empty();
       }
-      MemoryNeed.of((TransformerConfig) job.modelConfig()).require(1);
+      requireRoom(job);
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
       return Optional.empty(); // admit says why
-    }
-    if (trainer instanceof SiteTrainers site) {
-      site.requireEngine(job);
     }
     return storage
         .bases()
         .filter(bases -> !bases.has(job.model().base()))
         .map(any -> job.model().base());
+  }
+
+  /** Refuses a model with a base that the engine which would get it lacks, or has no memory for. */
+  private void requireRoom(JobSpec job) {
+    if (job.model().base() == null) {
+      return;
+    }
+    TransformerConfig model = (TransformerConfig) job.modelConfig();
+    MemoryNeed need =
+        trainer instanceof SiteTrainers own ? own.need(model) : MemoryNeed.toTrainLocally(model);
+    need.objection().ifPresent(TaskAdmission::refuseFor);
   }
 
   /** A job is offered again in every round. */
@@ -153,6 +161,7 @@ final class TaskAdmission {
           "round is " + id.round() + " but the job has rounds 1 to " + job.rounds());
     }
     setup.policy().objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
+    requireRoom(job);
     long expected =
         SitePolicy.modelBytes(job) + (id.round() > (trains ? 1 : 0) ? job.sentVectorBytes() : 0);
     // An older model that is evaluated again comes without the algorithm's vector.
@@ -186,10 +195,7 @@ final class TaskAdmission {
   SiteCheck check(byte[] jobJson) {
     try {
       JobSpec job = JobSpec.fromJson(jobJson);
-      SiteCheck check =
-          account.governs(job)
-              ? checkPrivate(job, setup.policy(), setup.training(), trainer, account)
-              : check(job, setup.policy(), setup.training(), trainer);
+      SiteCheck check = check(job);
       LOG.info(
           "job={} the coordinator asks whether this site could take part: {}",
           job.name(),
@@ -198,6 +204,18 @@ final class TaskAdmission {
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
       return new SiteCheck(null, OneLine.of(e)); // of the job alone
     }
+  }
+
+  private SiteCheck check(JobSpec job) {
+    try {
+      setup.policy().objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
+      requireRoom(job);
+    } catch (TaskRefusedException e) {
+      return new SiteCheck(null, e.getMessage());
+    }
+    return account.governs(job)
+        ? checkPrivate(job, setup.policy(), setup.training(), trainer, account)
+        : check(job, setup.policy(), setup.training(), trainer);
   }
 
   static SiteCheck check(

@@ -26,6 +26,7 @@ import io.tributary.common.wire.Route;
 import io.tributary.training.DeviceReport;
 import io.tributary.training.GpuCard;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.JobOutline;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,8 +38,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,13 +51,15 @@ import picocli.CommandLine.Option;
     name = "doctor",
     description = {
       "Show Java, numerical backend, device, threads, memory, TLS, and which engine can use which GPU.",
-      "With --connect, --config or --dir: check a link and certificates instead."
+      "With --connect, --config or --dir: check a link and certificates instead.",
+      "With --job: tell what a job with model.from needs, and whether it fits this machine."
     },
     footer = {
       "",
       "Examples:",
       "  tributary doctor --python venv/bin/python",
       "  tributary doctor --self-test --python venv/bin/python",
+      "  tributary doctor --job job.yaml",
       "  tributary doctor --connect fed.example.org:7443",
       "  tributary doctor --config site-north/client.yaml",
       "  tributary doctor --dir pki"
@@ -106,6 +111,12 @@ final class DoctorCommand extends Verb {
           "Load every native library, run a job over TLS on loopback, train with each engine on the CPU and on each GPU, and compare. With --config: with that site's PyTorch.")
   private boolean selfTest;
 
+  @Option(
+      names = "--job",
+      description =
+          "A job's YAML file: estimate its memory from its model's config.json, without the weights. With --config: on that site's engine.")
+  private Path job;
+
   private final EngineTrials trials;
   private final Supplier<DeviceReport> reader;
   private final Supplier<List<GpuCard>> cards;
@@ -122,6 +133,9 @@ final class DoctorCommand extends Verb {
 
   @Override
   public Integer call() {
+    if (job != null) {
+      return examineJob();
+    }
     Map<String, Object> facts = new LinkedHashMap<>();
     if ((ca != null && (connect == null || config != null))
         || (proxy != null && connect == null && config == null)) {
@@ -198,6 +212,26 @@ final class DoctorCommand extends Verb {
     }
     print(facts, engines.advice());
     return exitCode;
+  }
+
+  private int examineJob() {
+    if (selfTest || Stream.of(connect, ca, proxy, directory, python).anyMatch(Objects::nonNull)) {
+      throw usage("--job goes only with --config; TRIBUTARY_PYTHON names the Python for it");
+    }
+    Optional<EngineRules> site =
+        Optional.ofNullable(config).map(file -> SiteConfig.read(file).engine());
+    LiveLine.show(() -> Activity.working("reads the model's config.json"));
+    JobOutline outline =
+        JobOutline.read(job)
+            .orElseThrow(
+                () ->
+                    usage(
+                        job
+                            + " has no model.from, and only a pretrained model's memory is estimated: try the job with `tributary simulate`"));
+    JobMemory report =
+        site.map(rules -> JobMemory.atSite(outline, rules)).orElseGet(() -> JobMemory.of(outline));
+    output.print(report, report::print);
+    return report.exitCode();
   }
 
   /** The PyTorch that the user has named, if any. */

@@ -26,6 +26,7 @@ import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
+import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.PretrainedModel;
 import io.tributary.training.tokens.ByteTokenizer;
@@ -156,6 +157,7 @@ final class GenerateCommand extends Verb {
     chat.check();
     List<String> texts = chat.on && prompts.isEmpty() && promptFile == null ? List.of() : prompts();
     ModelDescription description = new ModelDirectory(model).description();
+    JobOutline.requireRoomToAnswer(description.config());
     try (TextTokenizer words = tokenizer(description);
         KeptEngine engine =
             new KeptEngine(noCache ? DecodingEngines.uncached() : DecodingEngines.cached())) {

@@ -9,9 +9,11 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.tokens.TextTokenizer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,14 +29,15 @@ record AskedModel(Path path, ModelDescription description, Supplier<float[]> wei
       ModelDirectory named = new ModelDirectory(path);
       ModelDirectory directory = CheckpointImport.sourceOf(named).orElse(named);
       ModelDescription description = directory.description();
+      JobOutline.requireRoomToAnswer(description.config());
       return new AskedModel(path, description, () -> directory.weights(description));
     }
-    JobSpec job =
-        JobFiles.fromYaml(
-            "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: head-only}}}"
-                .formatted(Json.of(path.toString())),
-            Path.of(""),
-            "--model");
+    String yaml =
+        "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: head-only}}}"
+            .formatted(Json.of(path.toString()));
+    JobOutline.beforeReading(yaml.getBytes(StandardCharsets.UTF_8), Path.of(""), "--model")
+        .ifPresent(outline -> outline.toAnswer().require(1));
+    JobSpec job = JobFiles.fromYaml(yaml, Path.of(""), "--model");
     ModelConfig config = job.modelConfig();
     // The trained tensors of a base model are changes to it, and these begin at 0.
     return new AskedModel(

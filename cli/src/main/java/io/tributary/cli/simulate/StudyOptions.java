@@ -6,6 +6,7 @@ import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.simulation.study.Study;
 import io.tributary.simulation.study.Trials;
+import io.tributary.training.jobs.JobChanges;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -46,6 +47,16 @@ public final class StudyOptions {
    */
   public record Setting(String name, Map<String, String> set, List<String> options) {}
 
+  /** Refuses settings whose models this machine will have no memory for, before any is read. */
+  public void requireRoom(Path job, String option, List<Setting> settings) {
+    for (Setting each : settings) {
+      if (!planOnly && SimulateCommand.of(each.options()).scenario().cluster().isEmpty()) {
+        JobChanges.outline(job, option, each.set())
+            .ifPresent(outline -> outline.toTrain().require(1));
+      }
+    }
+  }
+
   /** Parses the settings' options, and checks them as {@link Study} does. */
   public Study plan(
       Path job, String option, List<Setting> settings, Long firstSeed, int seeds, Path folder)
@@ -62,6 +73,7 @@ public final class StudyOptions {
     Usage.require(
         (workers == null && !planOnly) || parsed.get(0).scenario().cluster().isEmpty(),
         "a cluster's cores are its workers: leave out --workers and --plan-only");
+    requireRoom(job, option, settings);
     return new Study(job, option, parsed, firstSeed, seeds, folder, workers);
   }
 

@@ -100,6 +100,7 @@ final class SweepCommand extends Verb {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    options.requireRoom(job, "--vary", settings(""));
     JobSpec stated = JobFiles.read(job, () -> siteCount(settings("").get(0)));
     List<Setting> settings = settings(stated.name());
     Path folder = options.folder(stated.name());

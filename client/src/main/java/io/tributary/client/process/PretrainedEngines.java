@@ -7,10 +7,13 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.training.GpuCard;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
+import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.finetune.Processor;
+import io.tributary.training.pretrained.StoredTypes;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
 import java.nio.file.Path;
@@ -25,6 +28,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   private final EngineRules rules;
   private final Precision precision;
   private final boolean prefersPyTorch;
+  private final boolean onGpu;
   private final TorchRuntime runtime; // null with engine: dl4j
   private volatile boolean installed;
   private volatile boolean quantizes;
@@ -40,6 +44,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
     this.precision = precision;
     this.rules = rules;
     this.prefersPyTorch = chosen instanceof TorchTrainer;
+    this.onGpu = chosen instanceof TorchTrainer torch && !torch.device().equals("cpu");
     this.runtime =
         rules.kind() == EngineRules.Kind.DL4J
             ? null
@@ -65,7 +70,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   }
 
   /** Refuses a model that DL4J lacks at a site that has nothing else. */
-  static void requireEngine(EngineRules rules, ModelConfig model) {
+  public static void requireEngine(EngineRules rules, ModelConfig model) {
     if (rules.kind() == EngineRules.Kind.DL4J && Architecture.of(model).isPresent()) {
       throw new TaskRefusedException(
           "this model of model_type %s needs the PyTorch engine: this site must run `%s` and state engine: {kind: pytorch, python: PATH} in its file"
@@ -92,6 +97,36 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
       runtime.requireQuantization();
       quantizes = true;
     }
+  }
+
+  /** What training takes on the engine that gets a model, after {@link #requireAble}. */
+  public MemoryNeed need(TransformerConfig model) {
+    requireAble(model);
+    return MemoryNeed.of(model, StoredTypes.of(model), engine(rules, model, onGpu));
+  }
+
+  /**
+   * The engine that a site with these rules will give a model to, if its GPU passes the trial.
+   * Starts no Python.
+   */
+  public static MemoryNeed.Engine expected(EngineRules rules, ModelConfig model) {
+    boolean onGpu =
+        rules.kind() != EngineRules.Kind.DL4J
+            && (rules.device() == null
+                ? !GpuCard.installed().isEmpty()
+                : !rules.device().equals("cpu"));
+    return engine(rules, model, onGpu);
+  }
+
+  private static MemoryNeed.Engine engine(EngineRules rules, ModelConfig model, boolean onGpu) {
+    if (onGpu) {
+      return MemoryNeed.Engine.PYTORCH_GPU;
+    }
+    return rules.kind() == EngineRules.Kind.PYTORCH
+            || Architecture.of(model).isPresent()
+            || TuningRules.quantizesBase(model)
+        ? MemoryNeed.Engine.PYTORCH_CPU
+        : MemoryNeed.Engine.DL4J;
   }
 
   private boolean needsPyTorch(ModelConfig model) {

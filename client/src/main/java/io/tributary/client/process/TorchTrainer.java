@@ -28,6 +28,8 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.GpuCard;
+import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.pretrained.StoredTypes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -220,7 +222,14 @@ public final class TorchTrainer implements LocalTrainer {
    */
   public static void requireAble(EngineRules rules, JobSpec job) {
     if (job.model().base() != null) {
-      PretrainedEngines.requireEngine(rules, job.modelConfig());
+      TransformerConfig model = (TransformerConfig) job.modelConfig();
+      PretrainedEngines.requireEngine(rules, model);
+      MemoryNeed.of(model, StoredTypes.of(model), PretrainedEngines.expected(rules, model))
+          .objection()
+          .ifPresent(
+              why -> {
+                throw new TaskRefusedException(why);
+              });
       return;
     }
     boolean needsEngine = !job.asksStatistics() && !(job.modelConfig() instanceof ExternalConfig);

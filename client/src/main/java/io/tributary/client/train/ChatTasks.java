@@ -4,10 +4,8 @@ import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.SiteData;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.finetune.MemoryNeed;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,12 +17,12 @@ final class ChatTasks {
 
   /** Empty if the data is no conversations. */
   static Optional<ExampleSource> examples(JobSpec job, SiteData data) {
-    return asked(job, data, all -> all.split(job));
+    return asked(data, all -> all.split(job));
   }
 
   /** The same for a private job; refuses for nothing that a conversation holds. */
   static Optional<PrivateData> records(JobSpec job, SiteData data, TrainingEngine engine) {
-    return asked(job, data, all -> all.records(job))
+    return asked(data, all -> all.records(job))
         .map(
             records ->
                 new PrivateData(
@@ -63,16 +61,9 @@ final class ChatTasks {
             });
   }
 
-  private static <T> Optional<T> asked(
-      JobSpec job, SiteData data, Function<Conversations, T> question) {
+  private static <T> Optional<T> asked(SiteData data, Function<Conversations, T> question) {
     try {
-      Optional<T> answer = Conversations.of(data).map(question);
-      if (answer.isPresent()
-          && job.modelConfig() instanceof TransformerConfig model
-          && model.base() != null) {
-        MemoryNeed.of(model).require(1);
-      }
-      return answer;
+      return Conversations.of(data).map(question);
     } catch (UserErrorException | IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }

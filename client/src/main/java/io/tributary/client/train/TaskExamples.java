@@ -11,7 +11,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
@@ -20,7 +19,6 @@ import io.tributary.training.examples.MaskedExamples;
 import io.tributary.training.examples.NextTokenExamples;
 import io.tributary.training.examples.SplitExamples;
 import io.tributary.training.examples.TextTokens;
-import io.tributary.training.finetune.MemoryNeed;
 import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -118,9 +116,6 @@ final class TaskExamples {
     TextModelConfig model = job.model().textConfig();
     TokenizedTexts texts;
     try {
-      if (model instanceof TransformerConfig transformer && model.base() != null) {
-        MemoryNeed.of(transformer).require(1);
-      }
       texts = data.readBy(model).orElse(null);
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);

@@ -6,15 +6,20 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.system.UserCache;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.ProviderMismatchException;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -86,7 +91,7 @@ public final class BaseFiles {
       Path key = file.toAbsolutePath().normalize();
       boolean remembers = isOnDisk(file) && file.endsWith(base.digest() + BaseModel.SUFFIX);
       FileTime changed = Files.getLastModifiedTime(file);
-      if (remembers && changed.equals(VERIFIED.get(key))) {
+      if (remembers && wasVerified(key, changed)) {
         return true;
       }
       try (InputStream in = Files.newInputStream(file)) {
@@ -98,6 +103,62 @@ public final class BaseFiles {
       }
     } catch (IOException e) {
       return false; // as good as none: another copy is looked for, or fetched
+    }
+  }
+
+  /** A hard link to a verified file is that file. */
+  private static boolean wasVerified(Path file, FileTime changed) {
+    return VERIFIED.entrySet().stream()
+        .filter(other -> other.getValue().equals(changed))
+        .map(Map.Entry::getKey)
+        .anyMatch(other -> other.endsWith(file.getFileName()) && isSameFile(other, file));
+  }
+
+  private static boolean isSameFile(Path one, Path other) {
+    try {
+      return Files.isSameFile(one, other);
+    } catch (IOException e) {
+      return false; // one has been deleted
+    }
+  }
+
+  /**
+   * Gives a received file its name in its directory, durably, if it is this base model.
+   *
+   * @return false if it is not; the file then stays as it is
+   */
+  public static boolean publish(Path received, BaseModel base) throws IOException {
+    FileTime changed = Files.getLastModifiedTime(received);
+    if (!holds(received, base)) {
+      return false;
+    }
+    publishVerified(received, changed, base.digest());
+    return true;
+  }
+
+  /** Writes a base model's file into the cache, and returns the digest of what was written. */
+  public static String addToCache(DurableFiles.Content content) throws IOException {
+    DurableFiles.createOwnerOnlyDirectories(cache());
+    Path unnamed = cache().resolve(UUID.randomUUID() + DurableFiles.TEMPORARY_SUFFIX);
+    try {
+      MessageDigest sha256 = Sha256.begin();
+      try (OutputStream out = Files.newOutputStream(unnamed, StandardOpenOption.CREATE_NEW)) {
+        content.writeTo(new DigestOutputStream(out, sha256));
+      }
+      String digest = Sha256.hex(sha256);
+      publishVerified(unnamed, Files.getLastModifiedTime(unnamed), digest);
+      return digest;
+    } finally {
+      Files.deleteIfExists(unnamed);
+    }
+  }
+
+  private static void publishVerified(Path file, FileTime changed, String digest)
+      throws IOException {
+    Path target = file.resolveSibling(digest + BaseModel.SUFFIX);
+    DurableFiles.publish(file, target);
+    if (isOnDisk(target)) {
+      VERIFIED.put(target.toAbsolutePath().normalize(), changed);
     }
   }
 

@@ -101,11 +101,10 @@ public final class HomeBases {
               "%d more bytes are needed and %d are free".formatted(base.bytes() - had, free));
         }
         return new Upload(had, false);
-      } else if (!BaseFiles.holds(part, base)) {
+      } else if (!BaseFiles.publish(part, base)) {
         Files.delete(part);
         return new Upload(0, false);
       }
-      DurableFiles.publish(part, file(base));
       return new Upload(had, true);
     } catch (IOException e) {
       throw cannotKeep(e);

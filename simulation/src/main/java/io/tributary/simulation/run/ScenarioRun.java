@@ -50,6 +50,9 @@ public final class ScenarioRun {
    * @param workers how many sites train at a time; null for as many as fit
    */
   public RunOutcome run(Path out, @Nullable Integer workers) throws IOException {
+    if (scenario.cluster().isEmpty()) {
+      Workers.requireRoom(job, workers == null ? 1 : workers);
+    }
     JobSpec stated = JobFiles.read(job, data::siteCount);
     Require.that(
         !stated.asksStatistics(),
@@ -82,6 +85,7 @@ public final class ScenarioRun {
 
   /** Reads the data as running text, for a caller that runs {@link Simulation} itself. */
   public SimulationOptions onRunningText(Path out, @Nullable Integer workers) throws IOException {
+    Workers.requireRoom(job, workers == null ? 1 : workers);
     return resolve(out, workers, null);
   }
 

@@ -1,9 +1,12 @@
 package io.tributary.simulation.run;
 
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.torch.LocalTorch;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /** How many sites of a simulation train at a time. */
@@ -24,10 +27,17 @@ public final class Workers {
     need(job).ifPresent(need -> need.require(workers));
   }
 
+  /** The same of a job's file, before the weights of its model are downloaded or read. */
+  static void requireRoom(Path job, int workers) {
+    JobOutline.beforeReading(
+            ConfigReader.bytesOf(job), job.toAbsolutePath().getParent(), job.toString())
+        .ifPresent(outline -> outline.toTrain().require(workers));
+  }
+
   /** It is known beforehand only of a model with a base. */
   private static Optional<MemoryNeed> need(JobSpec job) {
     return job.model().base() == null
         ? Optional.empty()
-        : Optional.of(MemoryNeed.of((TransformerConfig) job.modelConfig()));
+        : Optional.of(MemoryNeed.toTrainLocally((TransformerConfig) job.modelConfig()));
   }
 }

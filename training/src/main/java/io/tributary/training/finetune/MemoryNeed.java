@@ -1,11 +1,19 @@
 package io.tributary.training.finetune;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.Architecture;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.runtime.MemoryLimits;
+import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.GpuCard;
 import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.torch.LocalTorch;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /**
  * The memory that a model with a base takes, known before anything is loaded.
@@ -15,8 +23,11 @@ import java.util.Objects;
  * @param nativeBytes of each engine: a copy of the trained tensors, and the activations of one
  *     micro-batch
  * @param heapBytes of each engine: the vectors of optimizer and update
+ * @param engine what computes. PyTorch holds base and activations outside this process, and each of
+ *     its engines has a base of its own
  */
-public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long heapBytes) {
+public record MemoryNeed(
+    String work, long sharedBytes, long nativeBytes, long heapBytes, Engine engine) {
   /** Activations are allocated in multiples of so many rows. */
   static final int ROW_STEP = 64;
 
@@ -36,32 +47,87 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
   /** Java, the libraries and a tokenizer. */
   private static final long PROCESS_BYTES = 350L << 20;
 
-  /** Of training. */
+  /** Python, PyTorch and transformers. */
+  private static final long PYTHON_BYTES = 400L << 20;
+
+  private static final Pattern IN_A_BLOCK = Pattern.compile("\\.\\d+\\.");
+
+  /** What computes a model, and where. */
+  public enum Engine {
+    DL4J("DL4J"),
+    PYTORCH_CPU("PyTorch on the CPU"),
+    PYTORCH_GPU("PyTorch on a GPU");
+
+    private final String words;
+
+    Engine(String words) {
+      this.words = words;
+    }
+
+    @Override
+    public String toString() {
+      return words;
+    }
+  }
+
+  /** Asked once, and only for PyTorch: nvidia-smi takes its time. */
+  private static final class Gpus {
+    static final List<GpuCard> INSTALLED = GpuCard.installed();
+  }
+
+  /** One of the DL4J engine. */
+  public MemoryNeed(String work, long sharedBytes, long nativeBytes, long heapBytes) {
+    this(work, sharedBytes, nativeBytes, heapBytes, Engine.DL4J);
+  }
+
+  /**
+   * The need on the engine of commands and simulations. Their PyTorch takes a GPU if it can use
+   * one, which only it knows: so what fits either the GPU or the machine is let through.
+   */
+  public static MemoryNeed locally(TransformerConfig model, Function<Engine, MemoryNeed> need) {
+    if (!LocalTorch.computes(model)) {
+      return need.apply(Engine.DL4J);
+    }
+    MemoryNeed onCpu = need.apply(Engine.PYTORCH_CPU);
+    if (Gpus.INSTALLED.isEmpty()) {
+      return onCpu;
+    }
+    MemoryNeed onGpu = need.apply(Engine.PYTORCH_GPU);
+    return onGpu.objection().isPresent() && onCpu.objection().isEmpty() ? onCpu : onGpu;
+  }
+
+  /** Of training on the engine of commands and simulations. */
+  public static MemoryNeed toTrainLocally(TransformerConfig model) {
+    return locally(model, engine -> of(model, StoredTypes.of(model), engine));
+  }
+
+  /** Of training on the DL4J engine. */
   public static MemoryNeed of(TransformerConfig model) {
-    return of(model, StoredTypes.of(model));
+    return of(model, StoredTypes.of(model), Engine.DL4J);
   }
 
-  /** The same of a base that has no file yet. */
-  public static MemoryNeed of(TransformerConfig model, StoredTypes base) {
+  /** Of training on any engine. */
+  public static MemoryNeed of(TransformerConfig model, StoredTypes base, Engine engine) {
     int layers = model.tuning().kind() == TuningRules.Kind.HEAD_ONLY ? 1 : model.layers();
-    return estimate(
+    String work =
         "fine-tuning %s with model.context-length %d"
-            .formatted(model.base(), model.contextLength()),
-        model,
-        base,
-        layers,
-        HEAP_COPIES,
-        0);
+            .formatted(model.base(), model.contextLength());
+    return engine == Engine.DL4J
+        ? estimate(work, model, base, layers, HEAP_COPIES, 0)
+        : ofPyTorch(work, model, base, engine, layers, HEAP_COPIES, 0);
   }
 
-  /** Of predicting. */
+  /** Of predicting on the DL4J engine. */
   static MemoryNeed toAnswer(TransformerConfig model) {
-    return toAnswer(model, StoredTypes.of(model));
+    return toAnswer(model, StoredTypes.of(model), Engine.DL4J);
   }
 
-  /** The same of a base that has no file yet. */
-  public static MemoryNeed toAnswer(TransformerConfig model, StoredTypes base) {
-    return estimate(model.base().toString(), model, base, 1, 2, 0);
+  /** Of predicting on any engine. */
+  public static MemoryNeed toAnswer(TransformerConfig model, StoredTypes base, Engine engine) {
+    String work = model.base().toString();
+    return engine == Engine.DL4J
+        ? estimate(work, model, base, 1, 2, 0)
+        : ofPyTorch(work, model, base, engine, 1, 2, 0);
   }
 
   /** Of generating so many texts side by side, each of so many tokens. */
@@ -73,13 +139,52 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
             * model.layers()
             * texts
             * (tokens + ROW_STEP);
-    return estimate(
-        "generating %d texts of %d tokens with %s".formatted(texts, tokens, model.base()),
+    String work = "generating %d texts of %d tokens with %s".formatted(texts, tokens, model.base());
+    StoredTypes base = StoredTypes.of(model);
+    // Of other architectures we know no keys and values.
+    long known = Architecture.of(model).isPresent() ? 0 : cache;
+    return locally(
         model,
-        StoredTypes.of(model),
-        1,
-        3,
-        cache);
+        engine ->
+            engine == Engine.DL4J
+                ? estimate(work, model, base, 1, 3, cache)
+                : ofPyTorch(work, model, base, engine, 1, 3, known));
+  }
+
+  /**
+   * The least that PyTorch takes: it goes down to one sequence at a time, and keeps only each
+   * layer's input. Its own trial has the last word.
+   */
+  private static MemoryNeed ofPyTorch(
+      String work,
+      TransformerConfig model,
+      StoredTypes base,
+      Engine engine,
+      int keptLayers,
+      int heapCopies,
+      long moreValues) {
+    long trained = model.wholeLayout().trainableCount();
+    long ofOneLayer = 8L * model.width() + 4L * model.feedForwardWidth();
+    long activations = model.contextLength() * ((long) keptLayers * model.width() + ofOneLayer);
+    long logits = Math.min(MOST_LOGITS, (long) model.contextLength() * answers(model));
+    return new MemoryNeed(
+        work,
+        TuningRules.quantizesBase(model) ? quantizedBytes(model, base) : base.bytes(),
+        (2 * trained + activations + 2 * logits + moreValues) * Float.BYTES,
+        heapCopies * trained * Float.BYTES,
+        engine);
+  }
+
+  /** The matrices of the blocks have 4 bits and a scale for every 64; all else stays as stored. */
+  private static long quantizedBytes(TransformerConfig model, StoredTypes base) {
+    long rounded =
+        model.wholeLayout().tensors().stream()
+            .filter(tensor -> tensor.shape().size() == 2 && model.isInBase(tensor.name()))
+            .filter(tensor -> IN_A_BLOCK.matcher(tensor.name()).find())
+            .mapToLong(TensorSpec::size)
+            .sum();
+    double keptShare = 1 - (double) rounded / base.values();
+    return rounded / 2 + rounded / 64 + Math.round(keptShare * base.bytes());
   }
 
   private static MemoryNeed estimate(
@@ -146,36 +251,87 @@ public record MemoryNeed(String work, long sharedBytes, long nativeBytes, long h
     return (int) Math.max(1, Math.min(Integer.MAX_VALUE, fit));
   }
 
+  /** All that one engine takes, of the machine and of a GPU. */
+  public long totalBytes() {
+    return machineBytes(1) + gpuBytes();
+  }
+
+  /** What one engine takes of a GPU. */
+  public long gpuBytes() {
+    return engine == Engine.PYTORCH_GPU ? sharedBytes + nativeBytes : 0;
+  }
+
+  private long machineBytes(int engines) {
+    return PROCESS_BYTES
+        + engines * heapBytes
+        + switch (engine) {
+          case DL4J -> sharedBytes + engines * nativeBytes;
+          case PYTORCH_CPU -> engines * (PYTHON_BYTES + sharedBytes + nativeBytes);
+          case PYTORCH_GPU -> engines * PYTHON_BYTES;
+        };
+  }
+
   /** Throws a {@link UserErrorException} with need and limit unless so many engines fit. */
   public void require(int engines) {
     require(engines, MemoryLimits.here());
   }
 
   void require(int engines, MemoryLimits limits) {
-    long outside = sharedBytes + engines * nativeBytes;
+    objection(engines, limits, largestGpuBytes())
+        .ifPresent(
+            why -> {
+              throw UserErrorException.failed(why);
+            });
+  }
+
+  /** Why not even one engine fits, with need and limit. */
+  public Optional<String> objection() {
+    return objection(1, MemoryLimits.here(), largestGpuBytes());
+  }
+
+  /** A GPU whose memory is not known bounds nothing. */
+  private long largestGpuBytes() {
+    return engine != Engine.PYTORCH_GPU
+        ? Long.MAX_VALUE
+        : Gpus.INSTALLED.stream()
+            .mapToLong(card -> card.memoryBytes() > 0 ? card.memoryBytes() : Long.MAX_VALUE)
+            .max()
+            .orElse(Long.MAX_VALUE);
+  }
+
+  Optional<String> objection(int engines, MemoryLimits limits, long gpuLimit) {
     String less =
         engines > 1
             ? "lower --workers from " + engines
             : "take a smaller model, or fewer tokens at once";
-    within(
-        PROCESS_BYTES + outside + engines * heapBytes,
-        limits.machineBytes(),
-        "this machine or container",
-        "give it more, or " + less);
-    within(
-        outside, limits.nativeBytes(), "the maths library", "raise TRIBUTARY_MEMORY, or " + less);
-    within(
-        engines * heapBytes,
-        limits.heapBytes(),
-        "the Java heap",
-        "raise -Xmx by TRIBUTARY_JAVA_OPTS, or " + less);
+    long ofLibrary = engine == Engine.DL4J ? sharedBytes + engines * nativeBytes : 0;
+    return beyond(
+            machineBytes(engines),
+            limits.machineBytes(),
+            "this machine or container",
+            "give it more, or " + less)
+        .or(
+            () ->
+                beyond(
+                    ofLibrary,
+                    limits.nativeBytes(),
+                    "the maths library",
+                    "raise TRIBUTARY_MEMORY, or " + less))
+        .or(() -> beyond(engines * gpuBytes(), gpuLimit, "the GPU", less))
+        .or(
+            () ->
+                beyond(
+                    engines * heapBytes,
+                    limits.heapBytes(),
+                    "the Java heap",
+                    "raise -Xmx by TRIBUTARY_JAVA_OPTS, or " + less));
   }
 
-  private void within(long need, long limit, String of, String advice) {
-    if (need > limit) {
-      throw UserErrorException.failed(
-          "%s needs %d MiB of memory but %s has %d MiB: %s"
-              .formatted(work, (need >> 20) + 1, of, limit >> 20, advice));
-    }
+  private Optional<String> beyond(long need, long limit, String of, String advice) {
+    return need <= limit
+        ? Optional.empty()
+        : Optional.of(
+            "%s needs %d MiB of memory but %s has %d MiB: %s"
+                .formatted(work, (need >> 20) + 1, of, limit >> 20, advice));
   }
 }

@@ -3,9 +3,11 @@ package io.tributary.training.hub;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -89,6 +91,41 @@ public final class Hub {
    */
   public Snapshot fetch(
       String name, String revision, Progress progress, Consumer<Path> beforeWeights) {
+    return explaining(name, revision, wanted -> resolve(name, wanted, progress, beforeWeights));
+  }
+
+  /**
+   * Brings only a model's {@code config.json} into the cache, and returns its directory. The hub is
+   * not asked about a model that is cached whole.
+   */
+  public Path fetchConfig(String name, String revision) {
+    return explaining(
+        name,
+        revision,
+        wanted -> {
+          ModelCache cache = new ModelCache(settings.cache(), name);
+          Optional<Path> cached = cache.commit(wanted).map(cache::snapshot);
+          if (cached.isPresent() && ModelFiles.usable(cached.get())) {
+            return cached.get();
+          } else if (settings.offline()) {
+            return cached
+                .filter(snapshot -> Files.isRegularFile(snapshot.resolve(ModelFiles.CONFIG)))
+                .orElseThrow(() -> notCached(wanted));
+          }
+          Progress silent = (file, done, total) -> {};
+          Backoff backoff = new Backoff(patience, sleeper, silent);
+          Repository repository = new Repository(name, settings, web, backoff);
+          return cache.snapshot(
+              new SnapshotFetch(repository, cache, backoff, silent).config(wanted));
+        });
+  }
+
+  private interface Request<T> {
+    T of(String revision) throws IOException, HubException;
+  }
+
+  /** Checks a name and a revision, and turns what fails into an error for the user. */
+  private <T> T explaining(String name, String revision, Request<T> request) {
     if (!isName(name)) {
       throw UserErrorException.usage(
           "the model's name is '%s' but must have the form OWNER/MODEL"
@@ -101,7 +138,7 @@ public final class Hub {
     }
     String failed = "the model " + name + " cannot be fetched: ";
     try {
-      return resolve(name, revision == null ? "main" : revision, progress, beforeWeights);
+      return request.of(revision == null ? "main" : revision);
     } catch (HubException e) {
       throw UserErrorException.failed(failed + e.getMessage(), e);
     } catch (IOException e) {
@@ -120,10 +157,7 @@ public final class Hub {
     String commit = cache.commit(revision).orElse(null);
     boolean cached = commit != null && ModelFiles.usable(cache.snapshot(commit));
     if (!cached && settings.offline()) {
-      throw HubException.unavailable(
-          ("HF_HUB_OFFLINE is set, and %s does not hold its revision %s."
-                  + " Unset HF_HUB_OFFLINE, or copy the model there")
-              .formatted(settings.cache(), revision));
+      throw notCached(revision);
     }
     // Nobody should wait out a throttle for a model that is here.
     Backoff backoff = new Backoff(cached ? Duration.ZERO : patience, sleeper, progress);
@@ -146,6 +180,13 @@ public final class Hub {
     fetch.weights(commit);
     cache.remember(revision, commit);
     return new Snapshot(name, commit, cache.snapshot(commit));
+  }
+
+  private HubException notCached(String revision) {
+    return HubException.unavailable(
+        ("HF_HUB_OFFLINE is set, and %s does not hold its revision %s."
+                + " Unset HF_HUB_OFFLINE, or copy the model there")
+            .formatted(settings.cache(), revision));
   }
 
   private static boolean knowsEveryFile(ModelCache cache, String commit) {

@@ -1,6 +1,10 @@
 package io.tributary.training.hub;
 
+import io.tributary.common.model.BaseModel;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Completes one snapshot in the cache, asking the hub only for what the cache does not know. */
@@ -19,6 +23,15 @@ final class SnapshotFetch {
 
   /** Fetches all but the weights, and returns the revision's commit. */
   String smallFiles(String revision) throws IOException, HubException {
+    String commit = config(revision);
+    for (String file : ModelFiles.OPTIONAL) {
+      obtain(commit, file);
+    }
+    return commit;
+  }
+
+  /** Fetches {@code config.json} alone, and returns the revision's commit. */
+  String config(String revision) throws IOException, HubException {
     // Asked for even if cached: a mirror's bare 404 means "no such file" only if it has the commit.
     RemoteFile config =
         repository
@@ -32,9 +45,6 @@ final class SnapshotFetch {
     if (!cache.has(config.commit(), config.name())) {
       download(config);
     }
-    for (String file : ModelFiles.OPTIONAL) {
-      obtain(config.commit(), file);
-    }
     return config.commit();
   }
 
@@ -42,16 +52,45 @@ final class SnapshotFetch {
     if (cache.has(commit, ModelFiles.DENSE + ModelFiles.CONFIG)) {
       obtain(commit, ModelFiles.DENSE + ModelFiles.WEIGHTS);
     }
-    if (ModelFiles.usable(cache.snapshot(commit)) || obtain(commit, ModelFiles.WEIGHTS)) {
+    if (ModelFiles.usable(cache.snapshot(commit))) {
+      return;
+    }
+    Optional<RemoteFile> whole = repository.describe(commit, ModelFiles.WEIGHTS);
+    if (whole.isPresent()) {
+      downloadWeights(List.of(whole.get()), 0);
       return;
     }
     if (!obtain(commit, ModelFiles.INDEX)) {
       throw noSafetensors(commit);
     }
+    List<RemoteFile> lacking = new ArrayList<>();
+    long cachedBytes = 0;
     for (String shard : ModelFiles.shards(cache.snapshot(commit))) {
-      if (!obtain(commit, shard)) {
-        throw ModelFiles.badIndex("names " + shard + ", which the hub does not have");
+      if (cache.has(commit, shard)) {
+        cachedBytes += Files.size(cache.snapshot(commit).resolve(shard));
+      } else {
+        lacking.add(
+            repository
+                .describe(commit, shard)
+                .orElseThrow(
+                    () -> ModelFiles.badIndex("names " + shard + ", which the hub does not have")));
       }
+    }
+    downloadWeights(lacking, cachedBytes);
+  }
+
+  /** The sizes of all files refuse a model that is too large, before the first of them comes. */
+  private void downloadWeights(List<RemoteFile> lacking, long cachedBytes)
+      throws IOException, HubException {
+    // As doubles, which no stated sizes overflow.
+    double bytes =
+        cachedBytes + lacking.stream().mapToDouble(file -> Math.max(0, file.size())).sum();
+    Optional<String> objection = BaseModel.objectionToSize("it", (long) bytes);
+    if (objection.isPresent()) {
+      throw HubException.invalid(objection.get());
+    }
+    for (RemoteFile file : lacking) {
+      download(file);
     }
   }
 

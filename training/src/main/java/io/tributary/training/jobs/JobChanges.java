@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
@@ -87,6 +88,19 @@ public final class JobChanges {
               tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
     }
     return ConfigReader.toYaml(tree);
+  }
+
+  /** {@link JobOutline#beforeReading} of a job's file with other values. */
+  public static Optional<JobOutline> outline(Path file, String option, Map<String, String> set) {
+    if (!(YamlTree.read(ConfigReader.bytesOf(file), file.toString(), JobSpec.class)
+        instanceof ObjectNode tree)) {
+      return Optional.empty();
+    }
+    change(tree, option, set);
+    return JobOutline.beforeReading(
+        ConfigReader.toYaml(tree).getBytes(StandardCharsets.UTF_8),
+        file.toAbsolutePath().getParent(),
+        file.toString());
   }
 
   private static String realPath(Path directory) {

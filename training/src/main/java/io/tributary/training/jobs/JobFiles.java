@@ -100,7 +100,7 @@ public final class JobFiles {
     return job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
   }
 
-  private static Optional<Path> local(UnresolvedJob job, Path directory) {
+  static Optional<Path> local(UnresolvedJob job, Path directory) {
     try {
       return Stream.of(directory.resolve(job.from()), Path.of(job.from()))
           .filter(Files::isDirectory)

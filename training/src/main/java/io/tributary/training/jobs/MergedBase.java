@@ -3,6 +3,7 @@ package io.tributary.training.jobs;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -12,6 +13,7 @@ import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.CheckpointImport;
+import io.tributary.training.pretrained.StoredTypes;
 import io.tributary.training.torch.TorchImport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,6 +39,14 @@ public final class MergedBase {
       Optional<ModelDirectory> source = CheckpointImport.sourceOf(ours);
       if (source.isPresent()) {
         return BaseImport.of(source.get().description().config().base(), classes, kind);
+      }
+      if (description.config() instanceof TransformerConfig model && model.base() != null) {
+        BaseModel.objectionToSize(
+                name + ", merged into float32,", StoredTypes.of(model).values() * Float.BYTES)
+            .ifPresent(
+                why -> {
+                  throw UserErrorException.usage(why);
+                });
       }
       Path merged = scratch.path().resolve("merged");
       ModelExport.plan(

@@ -1,18 +1,14 @@
 package io.tributary.training.pretrained;
 
-import io.tributary.common.config.OneLine;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.DurableFiles;
-import io.tributary.common.store.Sha256;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Path;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,9 +24,7 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
   private static final int PIECE = 1 << 16;
 
   /** By their sources' fingerprints: a sweep resolves one model many times. */
-  private static final Map<String, Packed> PACKED = new ConcurrentHashMap<>();
-
-  record Packed(String digest, long bytes, int tokens) {}
+  private static final Map<String, Integer> TOKENS = new ConcurrentHashMap<>();
 
   /**
    * Refuses what {@code config.json} alone shows to be unsupported, before weights are fetched for
@@ -63,20 +57,21 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     SourceFiles files = SourceFiles.in(directory);
     try (Checkpoint checkpoint = new Checkpoint(files)) {
       TaskHead head = checkpoint.heads().chosen(kind, wanted);
-      Packed packed = packed(files);
-      TransformerConfig model =
-          checkpoint.model(
-              new BaseModel(name, revision, packed.digest(), packed.bytes(), false, false), head);
-      BaseModel base = model.base();
+      // All that needs no weights is checked first.
+      TransformerConfig model = checkpoint.model(BaseOutline.unpacked(name, revision), head);
       List<Checkpoint.Part> parts = checkpoint.parts(model);
-      requireTokens(files, packed.tokens(), model.vocabularySize());
-      if (!BaseFiles.holds(base.in(BaseFiles.cache()), base)) {
-        parts.stream()
-            .filter(part -> model.isInBase(part.ours()))
-            .forEach(part -> requireFinite(checkpoint, part.theirs()));
-        keep(files, base);
-      }
-      return new BaseImport(model, head.classes());
+      requireTokens(files, tokens(files), model.vocabularySize());
+      String digest =
+          BaseCopies.keep(
+              files,
+              name,
+              () ->
+                  parts.stream()
+                      .filter(part -> model.isInBase(part.ours()))
+                      .forEach(part -> requireFinite(checkpoint, part.theirs())));
+      BaseModel base =
+          Kinds.with(Kinds.with(model.base(), "digest", digest), "bytes", files.packedBytes());
+      return new BaseImport(model.edit().base(base).build(), head.classes());
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(name + ": " + e.getMessage(), e);
     }
@@ -97,8 +92,10 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     }
   }
 
-  static Packed packed(SourceFiles files) {
-    return PACKED.computeIfAbsent(files.fingerprint(), any -> measure(files));
+  /** The size of the tokenizer's vocabulary. */
+  static int tokens(SourceFiles files) {
+    return TOKENS.computeIfAbsent(
+        files.fingerprint(), any -> StatedTokens.tokenizer(files).vocabularySize());
   }
 
   static void requireTokens(SourceFiles files, int tokens, int vocabulary) {
@@ -107,17 +104,6 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
           files.path(SourceFiles.TOKENIZER),
           "the tokenizer has %d tokens but the model %d: give the tokenizer that belongs to it"
               .formatted(tokens, vocabulary));
-    }
-  }
-
-  private static Packed measure(SourceFiles files) {
-    int tokens = StatedTokens.tokenizer(files).vocabularySize();
-    MessageDigest sha256 = Sha256.begin();
-    try {
-      long bytes = files.pack(new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
-      return new Packed(Sha256.hex(sha256), bytes, tokens);
-    } catch (IOException e) {
-      throw Malformed.file(files.path(""), "cannot be read (" + OneLine.of(e) + ")", e);
     }
   }
 
@@ -130,18 +116,6 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     float[] piece = new float[(int) Math.min(PIECE, size)];
     for (long at = 0; at < size; at += PIECE) {
       checkpoint.read(tensor, at, piece, (int) Math.min(PIECE, size - at));
-    }
-  }
-
-  static void keep(SourceFiles files, BaseModel base) {
-    try {
-      DurableFiles.createOwnerOnlyDirectories(BaseFiles.cache());
-      DurableFiles.write(base.in(BaseFiles.cache()), files::pack);
-    } catch (IOException e) {
-      throw UserErrorException.failed(
-          "the base model %s needs %d bytes in %s, which cannot be written (%s): make room, or name another directory by TRIBUTARY_CACHE"
-              .formatted(base, base.bytes(), BaseFiles.cache(), OneLine.of(e)),
-          e);
     }
   }
 }

@@ -75,14 +75,11 @@ public final class BaseSource {
 
   /** The head for a job's kind and classes; either may be null. */
   public Head head(HeadRules.Kind kind, List<String> wanted) {
-    HuggingFaceConfig config = files.json(SourceFiles.CONFIG);
-    // transformers leaves the default of two labels out.
-    Optional<TaskHead> own =
-        TaskHead.stated(
-            config,
-            config.has("id2label")
-                ? config.group("id2label").node().size()
-                : config.size("num_labels", 2));
+    return head(files.json(SourceFiles.CONFIG), kind, wanted);
+  }
+
+  static Head head(HuggingFaceConfig config, HeadRules.Kind kind, List<String> wanted) {
+    Optional<TaskHead> own = TaskHead.stated(config);
     TaskHead head = TaskHead.chosen(kind, wanted, own, false);
     return new Head(
         head.kind().languageModel()
@@ -94,8 +91,10 @@ public final class BaseSource {
 
   /** The base model that these files pack into. */
   public BaseModel measured(String name, String revision, Head head) {
-    BaseImport.Packed packed = BaseImport.packed(files);
-    return new BaseModel(name, revision, packed.digest(), packed.bytes(), false, head.trained());
+    var unusedChecked =
+        BaseImport.tokens(files); // a bad tokenizer is refused before the weights are read
+    long bytes = files.packedBytes();
+    return new BaseModel(name, revision, BaseCopies.digest(files), bytes, false, head.trained());
   }
 
   /**
@@ -103,7 +102,7 @@ public final class BaseSource {
    * does.
    */
   public void requireVocabulary(int size) {
-    int tokens = BaseImport.packed(files).tokens();
+    int tokens = BaseImport.tokens(files);
     if (tokens > size
         && !IntStream.range(size, tokens).allMatch(tokenizer().added()::containsKey)) {
       BaseImport.requireTokens(files, tokens, size);
@@ -112,8 +111,8 @@ public final class BaseSource {
 
   /** Packs them, unless the cache has that base model. */
   public void keep(BaseModel base) {
-    if (!BaseFiles.holds(base.in(BaseFiles.cache()), base)) {
-      BaseImport.keep(files, base);
+    if (!BaseCopies.keep(files, base.name(), () -> {}).equals(base.digest())) {
+      throw Malformed.file(files.path(""), "it was changed while it was read");
     }
   }
 }

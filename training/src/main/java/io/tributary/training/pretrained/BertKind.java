@@ -164,14 +164,14 @@ final class BertKind implements Kind {
   @Override
   public TransformerBuilder parts(ImportOptions options) {
     HeadRules masked = HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true);
-    return new TransformerConfig(
-            sizes.vocabularySize(),
-            sizes.width(),
-            sizes.layers(),
-            sizes.heads(),
-            sizes.feedForwardWidth(),
-            options.contextOf(sizes.positions()))
+    // The sizes are checked when it is built: with a base, they have other bounds.
+    return new TransformerConfig(2, 1, 1, 1, 1, options.contextOf(sizes.positions()))
         .edit()
+        .vocabularySize(sizes.vocabularySize())
+        .width(sizes.width())
+        .layers(sizes.layers())
+        .heads(sizes.heads())
+        .feedForwardWidth(sizes.feedForwardWidth())
         .stack(Stack.ENCODER)
         .norm(new NormRules(NormRules.Kind.LAYER_NORM, NormRules.Place.AFTER, sizes.epsilon()))
         .feedForward(FeedForwardRules.of(sizes.activation()))

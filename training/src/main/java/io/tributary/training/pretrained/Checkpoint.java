@@ -116,10 +116,15 @@ public final class Checkpoint implements AutoCloseable {
   private final StoredHeads heads;
 
   Checkpoint(SourceFiles files) {
+    this(files, files.json(SourceFiles.CONFIG));
+  }
+
+  /** Without files it has only sizes, for a {@link BaseOutline}. */
+  private Checkpoint(SourceFiles files, HuggingFaceConfig config) {
     this.files = files;
-    this.config = files.json(SourceFiles.CONFIG);
+    this.config = config;
     this.family = family(config);
-    this.tensors = files.tensors();
+    this.tensors = files == null ? new TensorFile(config.path()) : files.tensors();
     this.heads = new StoredHeads(config, tensors, family);
     try {
       this.kind = PretrainedImport.kind(config, tensors);
@@ -129,6 +134,10 @@ public final class Checkpoint implements AutoCloseable {
     }
   }
 
+  static Checkpoint withoutTensors(HuggingFaceConfig config) {
+    return new Checkpoint(null, config);
+  }
+
   /** Opens a base model that {@link BaseFiles} finds. */
   public static Checkpoint of(BaseModel base) {
     return new Checkpoint(SourceFiles.packedIn(BaseFiles.locate(base)));
@@ -136,8 +145,11 @@ public final class Checkpoint implements AutoCloseable {
 
   /** Whether the {@code config.json} of a directory names one of the families. */
   public static boolean isNative(Path directory) {
-    return FAMILIES.containsKey(
-        HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)).text("model_type"));
+    return isNative(HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)));
+  }
+
+  static boolean isNative(HuggingFaceConfig config) {
+    return FAMILIES.containsKey(config.text("model_type"));
   }
 
   static Family family(HuggingFaceConfig config) {
@@ -193,7 +205,10 @@ public final class Checkpoint implements AutoCloseable {
           return model
               .base(base)
               .tuning(UNTUNED)
-              .tokenizer(TokenizerFile.digest(files.read(SourceFiles.TOKENIZER)))
+              .tokenizer(
+                  files == null
+                      ? BaseOutline.NO_TOKENIZER
+                      : TokenizerFile.digest(files.read(SourceFiles.TOKENIZER)))
               .build();
         });
   }

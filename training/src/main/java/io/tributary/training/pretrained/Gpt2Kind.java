@@ -41,14 +41,14 @@ final class Gpt2Kind implements Kind {
   public TransformerBuilder parts(ImportOptions options) {
     int width = config.size("n_embd");
     int positions = config.size("n_positions");
-    return new TransformerConfig(
-            config.size("vocab_size"),
-            width,
-            config.size("n_layer"),
-            config.size("n_head"),
-            config.size("n_inner", 4 * width),
-            options.contextOf(positions))
+    // The sizes are checked when it is built: with a base, they have other bounds.
+    return new TransformerConfig(2, 1, 1, 1, 1, options.contextOf(positions))
         .edit()
+        .vocabularySize(config.size("vocab_size"))
+        .width(width)
+        .layers(config.size("n_layer"))
+        .heads(config.size("n_head"))
+        .feedForwardWidth(config.size("n_inner", 4 * width))
         .norm(
             new NormRules(
                 NormRules.Kind.LAYER_NORM,

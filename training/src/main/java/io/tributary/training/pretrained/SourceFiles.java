@@ -1,23 +1,34 @@
 package io.tributary.training.pretrained;
 
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Sha256;
 import io.tributary.training.tokens.TokenizerFile;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -64,6 +75,12 @@ final class SourceFiles {
   private static final Pattern SHARD = Pattern.compile("\\w[\\w.-]{0,200}\\.safetensors");
   private static final byte[] MAGIC = "TRIBUTARY BASE 1\n".getBytes(StandardCharsets.US_ASCII);
   private static final int MAX_FILES = 512;
+  private static final int COPY_BYTES = 256 << 10;
+
+  /** More than the steps of a file system's clock, with and without fractions of a second. */
+  private static final Duration FINE_TICK = Duration.ofMillis(50);
+
+  private static final Duration COARSE_TICK = Duration.ofSeconds(3);
 
   private record Slice(Path file, long start, long bytes) {}
 
@@ -75,8 +92,22 @@ final class SourceFiles {
     this.place = place;
   }
 
-  /** Those of a directory. */
+  /** Those of a directory. Their lengths alone refuse a model that is too large. */
   static SourceFiles in(Path directory) {
+    SourceFiles files = ofAnySize(directory);
+    files.requireSize(files.slices.values().stream().mapToLong(Slice::bytes).sum());
+    return files;
+  }
+
+  private void requireSize(long bytes) {
+    BaseModel.objectionToSize("the model in " + place, bytes)
+        .ifPresent(
+            why -> {
+              throw UserErrorException.usage(why);
+            });
+  }
+
+  static SourceFiles ofAnySize(Path directory) {
     SourceFiles files = new SourceFiles(directory);
     SMALL.stream()
         .filter(name -> name.equals(CONFIG) || Files.exists(directory.resolve(name)))
@@ -164,29 +195,87 @@ final class SourceFiles {
     return files;
   }
 
-  /**
-   * Writes the file of a base model, which always has a {@code tokenizer.json}, and returns its
-   * length.
-   */
-  long pack(OutputStream to) throws IOException {
+  /** Writes the file of a base model, which always has a {@code tokenizer.json}. */
+  void pack(OutputStream to) throws IOException {
     byte[] tokenizer = read(TOKENIZER);
-    Map<String, Slice> all = new TreeMap<>(slices);
-    all.put(TOKENIZER, new Slice(place, 0, tokenizer.length));
-    DataOutputStream header = new DataOutputStream(to);
-    header.write(MAGIC);
-    header.writeInt(all.size());
-    for (Map.Entry<String, Slice> each : all.entrySet()) {
-      header.writeUTF(each.getKey());
-      header.writeLong(each.getValue().bytes());
-    }
+    Map<String, Slice> all = packedSlices();
+    to.write(header(all));
     for (Map.Entry<String, Slice> each : all.entrySet()) {
       if (each.getKey().equals(TOKENIZER)) {
         to.write(tokenizer);
-      } else if (Files.copy(each.getValue().file(), to) != each.getValue().bytes()) {
+      } else if (copy(each.getValue().file(), to) != each.getValue().bytes()) {
         throw Malformed.file(each.getValue().file(), "it was changed while it was read");
       }
     }
-    return header.size() + all.values().stream().mapToLong(Slice::bytes).sum();
+  }
+
+  /** In larger pieces than {@link Files#copy}, which makes a system call for every 8 KiB. */
+  private static long copy(Path file, OutputStream to) throws IOException {
+    byte[] buffer = new byte[COPY_BYTES];
+    long copied = 0;
+    try (InputStream in = Files.newInputStream(file)) {
+      for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+        to.write(buffer, 0, count);
+        copied += count;
+      }
+    }
+    return copied;
+  }
+
+  /** The length of what {@link #pack} writes. */
+  long packedBytes() {
+    Map<String, Slice> all = packedSlices();
+    long bytes = header(all).length + all.values().stream().mapToLong(Slice::bytes).sum();
+    requireSize(bytes);
+    return bytes;
+  }
+
+  private Map<String, Slice> packedSlices() {
+    Map<String, Slice> all = new TreeMap<>(slices);
+    all.computeIfAbsent(TOKENIZER, made -> new Slice(place, 0, read(made).length));
+    return all;
+  }
+
+  private static byte[] header(Map<String, Slice> all) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream header = new DataOutputStream(bytes)) {
+      header.write(MAGIC);
+      header.writeInt(all.size());
+      for (Map.Entry<String, Slice> each : all.entrySet()) {
+        header.writeUTF(each.getKey());
+        header.writeLong(each.getValue().bytes());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // memory does not fail so
+    }
+    return bytes.toByteArray();
+  }
+
+  /**
+   * What the file system knows of the files, with the time of each one's last change of status,
+   * which no program can set back. It is empty where a change might go unnoticed: on a system
+   * without that time, and just after a change, when the next might get the same time.
+   */
+  Optional<String> stamp() {
+    // A tokenizer that is made of a vocabulary may differ between versions of this program.
+    StringBuilder stamp = new StringBuilder(has(TOKENIZER) ? "" : Sha256.hex(read(TOKENIZER)));
+    try {
+      for (Map.Entry<String, Slice> each : slices.entrySet()) {
+        Path file = each.getValue().file().toRealPath();
+        Map<String, Object> facts =
+            new TreeMap<>(Files.readAttributes(file, "unix:dev,ino,size,lastModifiedTime,ctime"));
+        Instant changed = ((FileTime) facts.get("ctime")).toInstant();
+        Duration tick =
+            changed.equals(changed.truncatedTo(ChronoUnit.SECONDS)) ? COARSE_TICK : FINE_TICK;
+        if (changed.plus(tick).isAfter(Instant.now())) {
+          return Optional.empty();
+        }
+        stamp.append('\n').append(List.of(each.getKey(), file, facts));
+      }
+    } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
+      return Optional.empty();
+    }
+    return Optional.of(stamp.toString());
   }
 
   /** Equal as long as no file is changed. */

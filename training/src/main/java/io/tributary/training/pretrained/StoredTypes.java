@@ -32,7 +32,7 @@ public record StoredTypes(long float32, long float16, long bfloat16) {
         COUNTED.computeIfAbsent(
             base.digest(),
             any -> BaseFiles.findUnverified(base).flatMap(StoredTypes::inFile).orElse(null));
-    return counted == null ? byLength(values, base.bytes(), false) : counted.scaledTo(values);
+    return counted == null ? byLength(values, base.bytes()) : counted.scaledTo(values);
   }
 
   private static Optional<StoredTypes> inFile(Path file) {
@@ -59,11 +59,10 @@ public record StoredTypes(long float32, long float16, long bfloat16) {
         .sum();
   }
 
-  static StoredTypes byLength(long values, long bytes, boolean float16) {
-    if (bytes >= values * Float.BYTES) {
-      return new StoredTypes(values, 0, 0);
-    }
-    return float16 ? new StoredTypes(0, values, 0) : new StoredTypes(0, 0, values);
+  private static StoredTypes byLength(long values, long bytes) {
+    return bytes >= values * Float.BYTES
+        ? new StoredTypes(values, 0, 0)
+        : new StoredTypes(0, 0, values);
   }
 
   static long valuesInBase(TransformerConfig model) {

@@ -46,6 +46,16 @@ record TaskHead(HeadRules.Kind kind, List<String> classes) {
             + ": state data.classes, or let `tributary job new` draft the job from labelled texts");
   }
 
+  /** The trained head that a {@code config.json} states, if any. */
+  static Optional<TaskHead> stated(HuggingFaceConfig config) {
+    // transformers leaves the default of two labels out.
+    return stated(
+        config,
+        config.has("id2label")
+            ? config.group("id2label").node().size()
+            : config.size("num_labels", 2));
+  }
+
   /** The trained head with so many logits that a {@code config.json} states, if any. */
   static Optional<TaskHead> stated(HuggingFaceConfig config, long logits) {
     boolean tags = isOf(config, "ForTokenClassification");

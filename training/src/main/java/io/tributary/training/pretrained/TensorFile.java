@@ -40,6 +40,12 @@ final class TensorFile implements AutoCloseable {
     tensors.keySet().forEach(name -> channelOf.put(name, channel));
   }
 
+  /** One without tensors. */
+  TensorFile(Path path) {
+    this.path = path;
+    this.tensors = new LinkedHashMap<>();
+  }
+
   /** Takes over another shard of the same model. */
   void add(TensorFile shard) {
     channels.addAll(shard.channels);

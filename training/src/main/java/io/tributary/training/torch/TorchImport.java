@@ -11,6 +11,7 @@ import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.BaseOutline;
 import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.RefusedKey;
@@ -51,7 +52,7 @@ public final class TorchImport {
   public static void requireSupported(Path directory) {
     Object unusedChecked =
         byEither(
-            directory,
+            Checkpoint.isNative(directory),
             () -> {
               BaseImport.requireSupported(directory);
               return directory;
@@ -61,8 +62,9 @@ public final class TorchImport {
   }
 
   /** A variant that neither engine takes is refused by its key, and with the reason of PyTorch. */
-  private static <T> T byEither(Path directory, Supplier<T> natively, Supplier<T> byTransformers) {
-    if (!Checkpoint.isNative(directory)) {
+  private static <T> T byEither(
+      boolean isNative, Supplier<T> natively, Supplier<T> byTransformers) {
+    if (!isNative) {
       return byTransformers.get();
     }
     try {
@@ -93,9 +95,39 @@ public final class TorchImport {
       @Nullable List<String> wanted,
       HeadRules.@Nullable Kind kind) {
     return byEither(
-        directory,
+        Checkpoint.isNative(directory),
         () -> BaseImport.of(directory, name, revision, wanted, kind),
         () -> byTransformers(directory, name, revision, wanted, kind));
+  }
+
+  /** What {@link #of} would give, as far as sizes go. No weight is read, and nothing is packed. */
+  public static BaseImport outlined(
+      BaseOutline outline,
+      String name,
+      @Nullable List<String> wanted,
+      HeadRules.@Nullable Kind kind) {
+    return byEither(
+        outline.isNative(),
+        () -> outline.imported(name, wanted, kind),
+        () -> {
+          try {
+            BaseSource.Head head = outline.head(kind, wanted);
+            Map<String, String> question =
+                Map.of("config", outline.config(), "head", head.rules().kind().toString());
+            Described described =
+                DESCRIBED.computeIfAbsent(
+                    List.of(question), any -> described(name, ask(name, "outline", question)));
+            return new BaseImport(
+                model(
+                    described,
+                    BaseOutline.unpacked(name, null),
+                    head.rules(),
+                    BaseOutline.NO_TOKENIZER),
+                head.classes());
+          } catch (IllegalArgumentException e) {
+            throw UserErrorException.usage(name + ": " + e.getMessage(), e);
+          }
+        });
   }
 
   private static BaseImport byTransformers(
@@ -126,6 +158,10 @@ public final class TorchImport {
             name,
             "describe",
             Map.of("source", Source.of(files, head.rules(), null), "keepsHead", head.trained()));
+    return described(name, answer);
+  }
+
+  private static Described described(String name, JsonNode answer) {
     return ConfigReader.readJson(
         answer.path("model").toString().getBytes(StandardCharsets.UTF_8), Described.class, name);
   }

@@ -89,8 +89,9 @@ class HubDownloadTest extends HubFixture {
 
   @Test
   void whatTheDiskCannotHoldIsNotBegun() throws IOException {
+    // Weights of this size would be refused as too large for any disk.
     server.always(
-        ".*safetensors",
+        ".*tokenizer.json",
         status(302, "X-Linked-ETag", "b".repeat(64), "X-Linked-Size", "9".repeat(18)));
     assertRefused("disk is full", "HF_HUB_CACHE");
     assertThat(unfinished()).isEmpty();
@@ -158,5 +159,34 @@ class HubDownloadTest extends HubFixture {
   private void index(String first, String second) {
     server.files.remove("model.safetensors");
     server.put(ModelFiles.INDEX, Json.of(Map.of("weight_map", Map.of("a", first, "b", second))));
+  }
+
+  @Test
+  void shardsThatAreTooLargeTogetherAreRefusedBeforeOneIsDownloaded() {
+    server.files.remove("model.safetensors");
+    server.put(
+        "model.safetensors.index.json",
+        "{\"weight_map\": {\"a\": \"a.safetensors\", \"b\": \"b.safetensors\"}}");
+    server.always(
+        "hub HEAD.*/[ab].safetensors",
+        status(
+            302,
+            "Location",
+            "/stored",
+            "X-Linked-ETag",
+            "c".repeat(64),
+            "X-Linked-Size",
+            "" + (17L << 30),
+            "X-Repo-Commit",
+            server.commit));
+    assertRefused("36,507,222,016 bytes", "32 GiB");
+    assertThat(server.sent(".* GET.*safetensors", "Host")).isEmpty();
+  }
+
+  @Test
+  void theConfigurationCanBeFetchedAlone() throws IOException {
+    assertThat(hub().fetchConfig(MockHub.NAME, null).resolve("config.json")).hasContent("{}");
+    assertThat(server.requests).allMatch(request -> request.line().endsWith("/config.json"));
+    assertWhole(fetch());
   }
 }

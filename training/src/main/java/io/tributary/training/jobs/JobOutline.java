@@ -1,0 +1,128 @@
+package io.tributary.training.jobs;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.YamlTree;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.hub.Hub;
+import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.BaseOutline;
+import io.tributary.training.pretrained.CheckpointImport;
+import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.torch.TorchImport;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The sizes of a job's model, found without reading or downloading a weight. A command that will
+ * load the model looks at them before it calls {@link JobFiles}, which reads all.
+ *
+ * @param model it serves estimates only, and cannot be loaded
+ */
+public record JobOutline(TransformerConfig model, StoredTypes types) {
+  /** Weights up to this size are read sooner than transformers is started for their outline. */
+  private static final long SOON_READ_BYTES = 1L << 30;
+
+  /** A job's source, and whether its weights will be merged into float32. */
+  private record Source(BaseOutline outline, boolean merged) {}
+
+  /**
+   * That of a job's file; empty if the job has no base model.
+   *
+   * @throws UserErrorException if the job or its {@code config.json} is refused
+   */
+  public static Optional<JobOutline> read(Path file) {
+    Optional<JobOutline> outline =
+        UnresolvedJob.of(ConfigReader.bytesOf(file), file.toString())
+            .flatMap(
+                job ->
+                    source(job, file.toAbsolutePath().getParent()).map(source -> of(job, source)));
+    if (outline.isPresent()) {
+      return outline;
+    }
+    return JobFiles.read(file).modelConfig() instanceof TransformerConfig model
+            && model.base() != null
+        ? Optional.of(new JobOutline(model, StoredTypes.of(model)))
+        : Optional.empty();
+  }
+
+  /**
+   * That of a job which {@link JobFiles} will read next. It is empty where the outline cannot be
+   * made: that reading sees the tensors too, and has the last word on what is wrong.
+   *
+   * @param directory where a relative {@code model.from} is looked for first
+   * @param name how messages call the text
+   */
+  public static Optional<JobOutline> beforeReading(byte[] yaml, Path directory, String name) {
+    Optional<UnresolvedJob> job = UnresolvedJob.of(yaml, name);
+    Optional<Source> source =
+        job.flatMap(stated -> source(stated, directory))
+            .filter(found -> found.outline().isNative() || !isSoonRead(found.outline()));
+    try {
+      return source.map(found -> of(job.orElseThrow(), found));
+    } catch (UserErrorException e) {
+      JsonNode tuning = YamlTree.read(yaml, name, JobSpec.class).at("/model/tuning/kind");
+      if (tuning.asText().equals("full") && !isSoonRead(source.orElseThrow().outline())) {
+        throw e; // above all, too many parameters to train them all
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** Refuses a trained model that this process has no memory to ask, before its base is read. */
+  public static void requireRoomToAnswer(ModelConfig config) {
+    if (config instanceof TransformerConfig model && model.base() != null) {
+      new JobOutline(model, StoredTypes.of(model)).toAnswer().require(1);
+    }
+  }
+
+  private static boolean isSoonRead(BaseOutline outline) {
+    return outline.inHeaders().filter(types -> types.bytes() <= SOON_READ_BYTES).isPresent();
+  }
+
+  private static JobOutline of(UnresolvedJob job, Source source) {
+    BaseImport base = TorchImport.outlined(source.outline(), job.from(), job.classes(), job.head());
+    TransformerConfig model =
+        (TransformerConfig)
+            job.resolved(base.model(), base.classes(), () -> JobFiles.DEFAULT_SITES).modelConfig();
+    StoredTypes types = source.outline().types(model);
+    return new JobOutline(model, source.merged() ? new StoredTypes(types.values(), 0, 0) : types);
+  }
+
+  private static Optional<Source> source(UnresolvedJob job, Path directory) {
+    Optional<Path> local = JobFiles.local(job, directory);
+    if (local.isEmpty()) {
+      return Optional.of(job.from())
+          .filter(Hub::isName)
+          .map(name -> Hub.fromEnvironment().fetchConfig(name, job.revision()))
+          .map(snapshot -> new Source(BaseOutline.in(snapshot), false));
+    }
+    ModelDirectory ours = ModelDirectory.at(local.get());
+    if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {
+      Optional<ModelDirectory> imported = CheckpointImport.sourceOf(ours);
+      return Optional.ofNullable(imported.orElse(ours).description().config().base())
+          .flatMap(BaseOutline::of)
+          .map(outline -> new Source(outline, imported.isEmpty()));
+    }
+    return local
+        .filter(found -> Files.exists(found.resolve("config.json")))
+        .map(found -> new Source(BaseOutline.in(found), false));
+  }
+
+  /** What training takes on the engine of commands and simulations. */
+  public MemoryNeed toTrain() {
+    return MemoryNeed.locally(model, engine -> MemoryNeed.of(model, types, engine));
+  }
+
+  /** What predicting takes there. */
+  public MemoryNeed toAnswer() {
+    return MemoryNeed.locally(model, engine -> MemoryNeed.toAnswer(model, types, engine));
+  }
+}
