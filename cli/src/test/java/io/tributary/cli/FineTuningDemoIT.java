@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -57,7 +58,7 @@ class FineTuningDemoIT {
   }
 
   @Test
-  void thePretrainedModelIsFineTuned() throws Exception {
+  void thePretrainedModelIsFineTunedWithTheVectorKernels() throws Exception {
     JsonNode model = ConfigReader.readYamlKeys(Path.of("../examples/jobs/demo.yaml")).path("model");
     try {
       Hub.fromEnvironment()
@@ -68,17 +69,29 @@ class FineTuningDemoIT {
     } catch (UserErrorException e) {
       Assumptions.abort(e.getMessage());
     }
-    JsonNode result = learnsAndSurvivesAKill(Map.of());
+    // Other tests turn the optimizing compiler off, and with it the vector kernels.
+    Path home = directory.resolve("home");
+    JsonNode result =
+        learnsAndSurvivesAKill(Map.of("TRIBUTARY_JAVA_OPTS", ""), "--home", home.toString());
     assertThat(result.get("pretrained").asBoolean()).isTrue();
     assertThat(result.get("model")).isEqualTo(model.get("from"));
     assertThat(result.get("lossBefore").asDouble()).as("far below chance").isLessThan(6);
+    Assumptions.assumeTrue(
+        System.getProperty("os.arch").matches("amd64|x86_64"), "the vector kernels need x86-64");
+    try (Stream<Path> sites = Files.list(home.resolve("sites"))) {
+      assertThat(sites)
+          .hasSize(4)
+          .allSatisfy(site -> assertThat(site.resolve("log")).content().contains("Vector API"));
+    }
   }
 
-  private JsonNode learnsAndSurvivesAKill(Map<String, String> environment) throws Exception {
+  private JsonNode learnsAndSurvivesAKill(Map<String, String> environment, String... options)
+      throws Exception {
     Path out = directory.resolve("out");
     ProcessBuilder demo =
         new ProcessBuilder(
             System.getProperty("tributary.dist") + "/bin/tributary", "demo", "--output", "json");
+    demo.command().addAll(List.of(options));
     demo.environment().putAll(environment);
     Process process = demo.redirectErrorStream(true).redirectOutput(out.toFile()).start();
     try {
