@@ -36,6 +36,7 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.jobs.JobOutline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -231,7 +232,7 @@ public final class SiteTrainers implements LocalTrainer {
    * @throws TaskRefusedException if no engine here can compute it
    */
   MemoryNeed need(TransformerConfig model) {
-    return pretrained == null ? MemoryNeed.toTrainLocally(model) : pretrained.need(model);
+    return pretrained == null ? JobOutline.of(model).toTrain() : pretrained.need(model);
   }
 
   private LocalTrainer trainer(JobSpec job) {

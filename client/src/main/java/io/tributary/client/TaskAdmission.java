@@ -19,6 +19,7 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.jobs.JobOutline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -125,7 +126,7 @@ final class TaskAdmission {
     }
     TransformerConfig model = (TransformerConfig) job.modelConfig();
     MemoryNeed need =
-        trainer instanceof SiteTrainers own ? own.need(model) : MemoryNeed.toTrainLocally(model);
+        trainer instanceof SiteTrainers own ? own.need(model) : JobOutline.of(model).toTrain();
     need.objection().ifPresent(TaskAdmission::refuseFor);
   }
 

@@ -56,7 +56,7 @@ record JobMemory(
     MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model());
     return of(
         job,
-        MemoryNeed.of(job.model(), job.types(), engine),
+        job.toTrain(engine),
         engine == MemoryNeed.Engine.PYTORCH_GPU && GpuCard.installed().isEmpty()
             ? Optional.of(
                 "engine.device is "

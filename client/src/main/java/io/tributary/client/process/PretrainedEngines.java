@@ -13,7 +13,7 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.finetune.Processor;
-import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
 import java.nio.file.Path;
@@ -102,7 +102,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   /** What training takes on the engine that gets a model, after {@link #requireAble}. */
   public MemoryNeed need(TransformerConfig model) {
     requireAble(model);
-    return MemoryNeed.of(model, StoredTypes.of(model), engine(rules, model, onGpu));
+    return JobOutline.of(model).toTrain(engine(rules, model, onGpu));
   }
 
   /**

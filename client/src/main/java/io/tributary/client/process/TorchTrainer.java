@@ -28,8 +28,7 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.GpuCard;
-import io.tributary.training.finetune.MemoryNeed;
-import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.jobs.JobOutline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -224,7 +223,8 @@ public final class TorchTrainer implements LocalTrainer {
     if (job.model().base() != null) {
       TransformerConfig model = (TransformerConfig) job.modelConfig();
       PretrainedEngines.requireEngine(rules, model);
-      MemoryNeed.of(model, StoredTypes.of(model), PretrainedEngines.expected(rules, model))
+      JobOutline.of(model)
+          .toTrain(PretrainedEngines.expected(rules, model))
           .objection()
           .ifPresent(
               why -> {

@@ -136,8 +136,15 @@ public final class BaseFiles {
     return true;
   }
 
+  /** Writes the bytes of a base model's file. */
+  @FunctionalInterface
+  public interface Content {
+    /** Leaves the stream open. */
+    void writeTo(OutputStream out) throws IOException;
+  }
+
   /** Writes a base model's file into the cache, and returns the digest of what was written. */
-  public static String addToCache(DurableFiles.Content content) throws IOException {
+  public static String addToCache(Content content) throws IOException {
     DurableFiles.createOwnerOnlyDirectories(cache());
     Path unnamed = cache().resolve(UUID.randomUUID() + DurableFiles.TEMPORARY_SUFFIX);
     try {

@@ -1,6 +1,7 @@
 package io.tributary.common.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
@@ -144,6 +145,24 @@ class WireTransferTest {
       assertThat(toSite.bytesReceived()).isBetween((long) update.length, update.length + 5_000L);
       assertThat(toSite.bytesSent()).isBetween((long) model.length, model.length + 5_000L);
       assertThat(toCoordinator.bytesReceived()).isEqualTo(toSite.bytesSent());
+    }
+  }
+
+  @Test
+  void theLargerChunksOfABaseModelTravelOnlyToASite() throws Exception {
+    byte[] base = new byte[3 * LIMITS.maxChunkBytes()];
+    new Random(1).nextBytes(base);
+    Manifest manifest = Manifest.of(ByteBuffer.wrap(base), 2 * LIMITS.maxChunkBytes());
+    ChunkSource source = ChunkSource.ofBytes(ByteBuffer.wrap(base), manifest);
+    try (ChunkSpool down = ChunkSpool.open(directory.resolve("down"), manifest)) {
+      Spooling site = new Spooling(down);
+      atServer = new RecordingListener();
+      WireConnection toCoordinator = connect(site);
+      await(atServer.awaitOpened().sendChunks(TASK, source, down.lacking()));
+      await(site.complete);
+      assertThat(down.file()).hasBinaryContent(base);
+      assertThatThrownBy(() -> await(toCoordinator.sendChunks(TASK, source, ChunkSet.all(2))))
+          .hasMessageContaining("accepts at most " + LIMITS.maxChunkBytes());
     }
   }
 

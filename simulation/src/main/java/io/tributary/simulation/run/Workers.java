@@ -38,6 +38,6 @@ public final class Workers {
   private static Optional<MemoryNeed> need(JobSpec job) {
     return job.model().base() == null
         ? Optional.empty()
-        : Optional.of(MemoryNeed.toTrainLocally((TransformerConfig) job.modelConfig()));
+        : Optional.of(JobOutline.of((TransformerConfig) job.modelConfig()).toTrain());
   }
 }

@@ -9,6 +9,7 @@ import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.finetune.FineTunedDecoder;
 import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.torch.LocalTorch;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -86,7 +87,9 @@ public final class TextGenerator {
         prompts.stream()
             .map(prompt -> reads ? vocabulary.start() : vocabulary.prompt(prompt))
             .toArray(int[][]::new);
-    if (config instanceof TransformerConfig tuned && tuned.base() != null) {
+    if (config instanceof TransformerConfig tuned
+        && tuned.base() != null
+        && !LocalTorch.computes(tuned)) {
       long longest =
           Stream.of(tokens).mapToLong(prompt -> prompt.length).max().orElseThrow()
               + Math.min(settings.maxTokens(), settings.maxBytes());

@@ -1,18 +1,13 @@
 package io.tributary.training.finetune;
 
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.model.Architecture;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.common.tensor.TensorSpec;
-import io.tributary.training.GpuCard;
 import io.tributary.training.pretrained.StoredTypes;
-import io.tributary.training.torch.LocalTorch;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -25,9 +20,15 @@ import java.util.regex.Pattern;
  * @param heapBytes of each engine: the vectors of optimizer and update
  * @param engine what computes. PyTorch holds base and activations outside this process, and each of
  *     its engines has a base of its own
+ * @param gpuLimitBytes the memory of the GPU; {@link Long#MAX_VALUE} if it is not known
  */
 public record MemoryNeed(
-    String work, long sharedBytes, long nativeBytes, long heapBytes, Engine engine) {
+    String work,
+    long sharedBytes,
+    long nativeBytes,
+    long heapBytes,
+    Engine engine,
+    long gpuLimitBytes) {
   /** Activations are allocated in multiples of so many rows. */
   static final int ROW_STEP = 64;
 
@@ -70,35 +71,14 @@ public record MemoryNeed(
     }
   }
 
-  /** Asked once, and only for PyTorch: nvidia-smi takes its time. */
-  private static final class Gpus {
-    static final List<GpuCard> INSTALLED = GpuCard.installed();
-  }
-
   /** One of the DL4J engine. */
   public MemoryNeed(String work, long sharedBytes, long nativeBytes, long heapBytes) {
-    this(work, sharedBytes, nativeBytes, heapBytes, Engine.DL4J);
+    this(work, sharedBytes, nativeBytes, heapBytes, Engine.DL4J, Long.MAX_VALUE);
   }
 
-  /**
-   * The need on the engine of commands and simulations. Their PyTorch takes a GPU if it can use
-   * one, which only it knows: so what fits either the GPU or the machine is let through.
-   */
-  public static MemoryNeed locally(TransformerConfig model, Function<Engine, MemoryNeed> need) {
-    if (!LocalTorch.computes(model)) {
-      return need.apply(Engine.DL4J);
-    }
-    MemoryNeed onCpu = need.apply(Engine.PYTORCH_CPU);
-    if (Gpus.INSTALLED.isEmpty()) {
-      return onCpu;
-    }
-    MemoryNeed onGpu = need.apply(Engine.PYTORCH_GPU);
-    return onGpu.objection().isPresent() && onCpu.objection().isEmpty() ? onCpu : onGpu;
-  }
-
-  /** Of training on the engine of commands and simulations. */
-  public static MemoryNeed toTrainLocally(TransformerConfig model) {
-    return locally(model, engine -> of(model, StoredTypes.of(model), engine));
+  /** The same on a GPU with so much memory. */
+  public MemoryNeed onGpuOf(long bytes) {
+    return new MemoryNeed(work, sharedBytes, nativeBytes, heapBytes, engine, bytes);
   }
 
   /** Of training on the DL4J engine. */
@@ -114,7 +94,7 @@ public record MemoryNeed(
             .formatted(model.base(), model.contextLength());
     return engine == Engine.DL4J
         ? estimate(work, model, base, layers, HEAP_COPIES, 0)
-        : ofPyTorch(work, model, base, engine, layers, HEAP_COPIES, 0);
+        : ofPyTorch(work, model, base, engine, layers, HEAP_COPIES);
   }
 
   /** Of predicting on the DL4J engine. */
@@ -127,7 +107,7 @@ public record MemoryNeed(
     String work = model.base().toString();
     return engine == Engine.DL4J
         ? estimate(work, model, base, 1, 2, 0)
-        : ofPyTorch(work, model, base, engine, 1, 2, 0);
+        : ofPyTorch(work, model, base, engine, 1, 2);
   }
 
   /** Of generating so many texts side by side, each of so many tokens. */
@@ -139,16 +119,13 @@ public record MemoryNeed(
             * model.layers()
             * texts
             * (tokens + ROW_STEP);
-    String work = "generating %d texts of %d tokens with %s".formatted(texts, tokens, model.base());
-    StoredTypes base = StoredTypes.of(model);
-    // Of other architectures we know no keys and values.
-    long known = Architecture.of(model).isPresent() ? 0 : cache;
-    return locally(
+    return estimate(
+        "generating %d texts of %d tokens with %s".formatted(texts, tokens, model.base()),
         model,
-        engine ->
-            engine == Engine.DL4J
-                ? estimate(work, model, base, 1, 3, cache)
-                : ofPyTorch(work, model, base, engine, 1, 3, known));
+        StoredTypes.of(model),
+        1,
+        3,
+        cache);
   }
 
   /**
@@ -161,8 +138,7 @@ public record MemoryNeed(
       StoredTypes base,
       Engine engine,
       int keptLayers,
-      int heapCopies,
-      long moreValues) {
+      int heapCopies) {
     long trained = model.wholeLayout().trainableCount();
     long ofOneLayer = 8L * model.width() + 4L * model.feedForwardWidth();
     long activations = model.contextLength() * ((long) keptLayers * model.width() + ofOneLayer);
@@ -170,9 +146,10 @@ public record MemoryNeed(
     return new MemoryNeed(
         work,
         TuningRules.quantizesBase(model) ? quantizedBytes(model, base) : base.bytes(),
-        (2 * trained + activations + 2 * logits + moreValues) * Float.BYTES,
+        (2 * trained + activations + 2 * logits) * Float.BYTES,
         heapCopies * trained * Float.BYTES,
-        engine);
+        engine,
+        Long.MAX_VALUE);
   }
 
   /** The matrices of the blocks have 4 bits and a scale for every 64; all else stays as stored. */
@@ -277,7 +254,7 @@ public record MemoryNeed(
   }
 
   void require(int engines, MemoryLimits limits) {
-    objection(engines, limits, largestGpuBytes())
+    objection(engines, limits)
         .ifPresent(
             why -> {
               throw UserErrorException.failed(why);
@@ -286,20 +263,10 @@ public record MemoryNeed(
 
   /** Why not even one engine fits, with need and limit. */
   public Optional<String> objection() {
-    return objection(1, MemoryLimits.here(), largestGpuBytes());
+    return objection(1, MemoryLimits.here());
   }
 
-  /** A GPU whose memory is not known bounds nothing. */
-  private long largestGpuBytes() {
-    return engine != Engine.PYTORCH_GPU
-        ? Long.MAX_VALUE
-        : Gpus.INSTALLED.stream()
-            .mapToLong(card -> card.memoryBytes() > 0 ? card.memoryBytes() : Long.MAX_VALUE)
-            .max()
-            .orElse(Long.MAX_VALUE);
-  }
-
-  Optional<String> objection(int engines, MemoryLimits limits, long gpuLimit) {
+  Optional<String> objection(int engines, MemoryLimits limits) {
     String less =
         engines > 1
             ? "lower --workers from " + engines
@@ -317,7 +284,7 @@ public record MemoryNeed(
                     limits.nativeBytes(),
                     "the maths library",
                     "raise TRIBUTARY_MEMORY, or " + less))
-        .or(() -> beyond(engines * gpuBytes(), gpuLimit, "the GPU", less))
+        .or(() -> beyond(engines * gpuBytes(), gpuLimitBytes, "the GPU", less))
         .or(
             () ->
                 beyond(

@@ -9,16 +9,21 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.GpuCard;
 import io.tributary.training.finetune.MemoryNeed;
+import io.tributary.training.finetune.MemoryNeed.Engine;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.BaseOutline;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.torch.LocalTorch;
 import io.tributary.training.torch.TorchImport;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The sizes of a job's model, found without reading or downloading a weight. A command that will
@@ -33,6 +38,11 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
   /** A job's source, and whether its weights will be merged into float32. */
   private record Source(BaseOutline outline, boolean merged) {}
 
+  /** That of a resolved job's model, whether or not its base has arrived. */
+  public static JobOutline of(TransformerConfig model) {
+    return new JobOutline(model, StoredTypes.of(model));
+  }
+
   /**
    * That of a job's file; empty if the job has no base model.
    *
@@ -43,13 +53,14 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
         UnresolvedJob.of(ConfigReader.bytesOf(file), file.toString())
             .flatMap(
                 job ->
-                    source(job, file.toAbsolutePath().getParent()).map(source -> of(job, source)));
+                    source(job, file.toAbsolutePath().getParent())
+                        .map(source -> outlined(job, source)));
     if (outline.isPresent()) {
       return outline;
     }
     return JobFiles.read(file).modelConfig() instanceof TransformerConfig model
             && model.base() != null
-        ? Optional.of(new JobOutline(model, StoredTypes.of(model)))
+        ? Optional.of(of(model))
         : Optional.empty();
   }
 
@@ -66,7 +77,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
         job.flatMap(stated -> source(stated, directory))
             .filter(found -> found.outline().isNative() || !isSoonRead(found.outline()));
     try {
-      return source.map(found -> of(job.orElseThrow(), found));
+      return source.map(found -> outlined(job.orElseThrow(), found));
     } catch (UserErrorException e) {
       JsonNode tuning = YamlTree.read(yaml, name, JobSpec.class).at("/model/tuning/kind");
       if (tuning.asText().equals("full") && !isSoonRead(source.orElseThrow().outline())) {
@@ -79,7 +90,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
   /** Refuses a trained model that this process has no memory to ask, before its base is read. */
   public static void requireRoomToAnswer(ModelConfig config) {
     if (config instanceof TransformerConfig model && model.base() != null) {
-      new JobOutline(model, StoredTypes.of(model)).toAnswer().require(1);
+      of(model).toAnswer().require(1);
     }
   }
 
@@ -87,7 +98,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
     return outline.inHeaders().filter(types -> types.bytes() <= SOON_READ_BYTES).isPresent();
   }
 
-  private static JobOutline of(UnresolvedJob job, Source source) {
+  private static JobOutline outlined(UnresolvedJob job, Source source) {
     BaseImport base = TorchImport.outlined(source.outline(), job.from(), job.classes(), job.head());
     TransformerConfig model =
         (TransformerConfig)
@@ -116,13 +127,50 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
         .map(found -> new Source(BaseOutline.in(found), false));
   }
 
+  /** What training takes on an engine of this machine. */
+  public MemoryNeed toTrain(Engine engine) {
+    return onLargestGpu(MemoryNeed.of(model, types, engine));
+  }
+
   /** What training takes on the engine of commands and simulations. */
   public MemoryNeed toTrain() {
-    return MemoryNeed.locally(model, engine -> MemoryNeed.of(model, types, engine));
+    return locally(this::toTrain);
   }
 
   /** What predicting takes there. */
   public MemoryNeed toAnswer() {
-    return MemoryNeed.locally(model, engine -> MemoryNeed.toAnswer(model, types, engine));
+    return locally(engine -> onLargestGpu(MemoryNeed.toAnswer(model, types, engine)));
+  }
+
+  /**
+   * PyTorch takes a GPU if it can use one, which only it knows: so what fits either the GPU or the
+   * machine is let through.
+   */
+  private MemoryNeed locally(Function<Engine, MemoryNeed> need) {
+    if (!LocalTorch.computes(model)) {
+      return need.apply(Engine.DL4J);
+    }
+    MemoryNeed onCpu = need.apply(Engine.PYTORCH_CPU);
+    if (Gpus.INSTALLED.isEmpty()) {
+      return onCpu;
+    }
+    MemoryNeed onGpu = need.apply(Engine.PYTORCH_GPU);
+    return onGpu.objection().isPresent() && onCpu.objection().isEmpty() ? onCpu : onGpu;
+  }
+
+  /** A GPU whose memory is not known bounds nothing. */
+  private static MemoryNeed onLargestGpu(MemoryNeed need) {
+    return need.engine() != Engine.PYTORCH_GPU
+        ? need
+        : need.onGpuOf(
+            Gpus.INSTALLED.stream()
+                .mapToLong(card -> card.memoryBytes() > 0 ? card.memoryBytes() : Long.MAX_VALUE)
+                .max()
+                .orElse(Long.MAX_VALUE));
+  }
+
+  /** Asked once, and only for PyTorch: nvidia-smi takes its time. */
+  private static final class Gpus {
+    static final List<GpuCard> INSTALLED = GpuCard.installed();
   }
 }
