@@ -1,5 +1,7 @@
 """Decides how each parameter of a loaded model is held, and brings it to the device, one at a time."""
 
+import ctypes
+import sys
 from collections.abc import Callable, Collection
 from typing import Any
 
@@ -29,6 +31,12 @@ def replace_parameters(model: Any, make: Callable[[str, Any, torch.Tensor], torc
             setattr(model.get_submodule(layer), attribute, made)
 
 
+def return_freed_memory() -> None:
+    """glibc keeps the holes that temporary tensors leave between lasting ones: as much again as a 4-bit base."""
+    if sys.platform == "linux" and hasattr(library := ctypes.CDLL(None), "malloc_trim"):
+        library.malloc_trim(0)
+
+
 def stays_narrow(module: Any, parameter: torch.Tensor) -> bool:
     """Small tensors of other layers are not worth it, and some go to kernels that read their memory directly."""
     usual = isinstance(module, (torch.nn.Linear, torch.nn.Embedding, Conv1D))
@@ -50,6 +58,7 @@ def place(model: Any, device: torch.device, in_float32: Collection[str], *, bf16
         if name in plain_names or not stays_narrow(module, parameter):
             return values.float().contiguous()
         if name in rounded:
+            return_freed_memory()
             return nf4.quantize(values, transposed=isinstance(module, Conv1D))
         # Autocast would keep a second copy of a plain float32 weight for the backward pass.
         return Frozen.holding(values) if bf16 or values.dtype != torch.float32 else values

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 class PyTorchFineTuningTest extends ExampleFederation {
   private static final String PYTHON = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
   private static final String PRIVATE = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5";
+  private static final String QUANTIZED = "llama, tuning: {quantization: nf4}";
 
   @BeforeEach
   void writeCheckpoints() throws IOException {
@@ -84,6 +85,50 @@ class PyTorchFineTuningTest extends ExampleFederation {
     assertThat(run(1, simulate)).contains("attention_bias is true", "pip install");
     Json.MAPPER.writeValue(config, keys.put("embedding_multiplier", 2));
     assertThat(run(1, simulate)).contains("embedding_multiplier is 2").doesNotContain("PyTorch");
+  }
+
+  @Test
+  void sitesWithoutPyTorchDeclineAQuantizedBaseBeforeTheyFetchIt() throws Exception {
+    federate("messages");
+    start("north", "south");
+    job("a", QUANTIZED, "data: {classes: [visit, bill]}, round: {cohort: 2, max-attempts: 1}");
+    run(0, "job submit --job ~job.yaml --config ~coordinator.yaml");
+    assertThat(coordinator.jobs().ended("a").get().outcome()).isEqualTo("failed");
+    assertThat(run(0, "job show a --config ~coordinator.yaml"))
+        .containsPattern("south.*pip install torch transformers peft bitsandbytes");
+    assertThat(directory.resolve("south-home")).exists();
+    assertThat(directory.resolve("south-home/bases")).doesNotExist();
+  }
+
+  @Test
+  @Tag("slow")
+  void aQuantizedBaseIsTrainedWhereBitsandbytesIsAndServesTheOtherCommands() throws Exception {
+    usePython();
+    federate("messages");
+    // This Python finds the record of an old release before the real one.
+    Path old = Files.createDirectories(directory.resolve("old/bitsandbytes-0.41.0.dist-info"));
+    Files.writeString(old.resolve("METADATA"), "Name: bitsandbytes\nVersion: 0.41.0\n");
+    String engine =
+        "engine: {kind: pytorch, device: cpu, python: '%s', environment: {%s}}\ntraining:";
+    change("north.yaml", "training:", engine.formatted(PYTHON, ""));
+    change(
+        "south.yaml",
+        "training:",
+        engine.formatted(PYTHON, "PYTHONPATH: '" + old.getParent() + "'"));
+    start("north", "south");
+    String model = " --model " + submit("a", QUANTIZED, 1, ", " + PRIVATE + "}").modelDirectory();
+    assertThat(run(0, "job show a --config ~coordinator.yaml"))
+        .containsPattern("south.*pip install --upgrade bitsandbytes");
+    assertThat(directory.resolve("north-home/bases")).exists();
+    assertThat(directory.resolve("south-home/bases")).doesNotExist();
+
+    assertThat(run(0, "model show" + model)).containsPattern("quantization +nf4");
+    assertThat(run(0, "predict --data ~new.csv" + model)).contains("probability of bill");
+    assertThat(run(0, "model export --format peft --out ~adapter" + model))
+        .contains("load_in_4bit");
+    assertThat(run(0, "model export --format safetensors --out ~whole" + model))
+        .contains("answers differ");
+    assertThat(run(2, "model merge --out ~merged" + model)).contains("model.tuning.quantization");
   }
 
   @Test

@@ -156,7 +156,7 @@ final class TextRecordModel implements RecordModel {
         float[] unusedLogits = model.logits(parameters, longest);
       }
     } catch (RuntimeException | OutOfMemoryError e) {
-      LOG.error("an invented text of {} tokens cannot be computed", config.contextLength(), e);
+      LOG.warn("the trial with an invented text fails: {}", OneLine.of(e));
       throw UserErrorException.failed(
           "an invented text of %d tokens cannot be computed (%s), so DP-SGD would give only noise: free the device's memory, or lower model.context-length"
               .formatted(config.contextLength(), e.getClass().getSimpleName()));

@@ -1,0 +1,34 @@
+package io.tributary.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.wire.Caller;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+
+class SiteVersionTest {
+  private static JobSpec job(String tuning) {
+    BaseModel base = new BaseModel("a", null, "0".repeat(64), 1, false, false);
+    String yaml = "{name: a, rounds: 1, model: {from: a, tuning: {%s}}}".formatted(tuning);
+    return UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), "the job")
+        .orElseThrow()
+        .resolved(TransformerConfig.preset("gpt-tiny").edit().base(base).build(), null, () -> 2);
+  }
+
+  @Test
+  void aSiteThatKnowsNoQuantizedBaseIsLeftOutOfOnlySuchJobs() {
+    SiteVersion older =
+        new SiteVersion(
+            Caller.CAPABILITIES.stream()
+                .filter(each -> !each.equals(Caller.QUANTIZED_BASES))
+                .toList());
+    assertThat(older.objection(job("kind: lora"))).isEmpty();
+    assertThat(older.objection(job("quantization: nf4")))
+        .contains("its client lacks quantized-bases/1: this site must upgrade Tributary");
+    assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job("quantization: nf4"))).isEmpty();
+  }
+}
