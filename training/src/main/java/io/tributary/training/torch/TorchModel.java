@@ -14,12 +14,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A model that is loaded in a process. The process keeps nothing that is not here too, so one that
  * dies is replaced, and asked once more. For one thread, but for {@link #close}.
  */
 final class TorchModel implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(TorchModel.class);
+
   private final TorchRuntime runtime;
   private final TransformerConfig config;
   private final int threads;
@@ -92,6 +96,8 @@ final class TorchModel implements AutoCloseable {
             taken.ask("trial", trial(true), TorchProcess.NOTHING, TorchProcess.NOTHING));
       }
     } catch (RuntimeException e) {
+      // A simulation shows no site's refusal of a private task, and would end without a reason.
+      LOG.warn("trainer=pytorch cannot take the model: {}", e.getMessage());
       runtime.giveBack(taken);
       throw e;
     }
