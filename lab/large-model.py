@@ -21,9 +21,9 @@ from pathlib import Path
 
 LIMIT_BYTES = 12 << 30
 VOCABULARY, WIDTH, INNER, LAYERS, HEADS, KEY_VALUE_HEADS = 151936, 2048, 11008, 36, 16, 2
-# A token is a character here, so this fills one window of the default 256 tokens and a small validation set.
-TEXT = ("The ferry leaves at seven, and the bakery opens an hour before. " * 5)[:300]
-JOB = "{name: large, rounds: 1, model: {from: %s}, local: {steps: 1, batch-size: 1}}\n"
+# A token is a character here. In a shorter text, the step would draw a window of fewer than the default 256 tokens.
+TEXT = "The ferry leaves at seven, and the bakery opens an hour before. " * 64
+JOB = "{name: large, rounds: 1, model: {from: %s}, data: {held-out-share: 0.01}, local: {steps: 1, batch-size: 1}}\n"
 BFLOAT16_ONE = b"\x80\x3f"
 PIECE_VALUES = 1 << 20
 
