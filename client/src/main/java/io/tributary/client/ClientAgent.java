@@ -159,11 +159,7 @@ public final class ClientAgent implements AutoCloseable {
         options
             .trainers()
             .open(
-                Kinds.with(
-                    config,
-                    "training",
-                    new SiteTraining(
-                        config.training().steps(), threads, config.training().precision())));
+                Kinds.with(config, "training", Kinds.with(config.training(), "threads", threads)));
     HomeLock home = HomeLock.acquire(config.homePath());
     try {
       SiteHome.keepThreads(home.home(), threads);

@@ -34,6 +34,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
@@ -125,7 +126,11 @@ public final class SiteTrainers implements LocalTrainer {
     all.statistics = new Counting(statistics(config));
     all.pretrained =
         new PretrainedEngines(
-            config.engine(), texts, engine.threads(), config.training().precisionOrAuto());
+            config.engine(),
+            texts,
+            engine.threads(),
+            config.training().precisionOrAuto(),
+            config.training().backendOrDefault());
     engine.computeWith(all.pretrained);
     return all;
   }
@@ -154,10 +159,11 @@ public final class SiteTrainers implements LocalTrainer {
 
   /**
    * Opens the trainers of all sites of a process: each on its site's own data, all that have the
-   * same threads and precision on one engine and one memory of what a frozen encoder made of texts.
+   * same threads, precision and back end on one engine and one memory of what a frozen encoder made
+   * of texts.
    */
   static final class OnSharedEngines implements AgentOptions.TrainerFactory, AutoCloseable {
-    private record Settings(int threads, Precision precision) {}
+    private record Settings(int threads, Precision precision, BackendKind backend) {}
 
     private final Map<Settings, TrainingEngine> bySettings = new ConcurrentHashMap<>();
 
@@ -171,7 +177,8 @@ public final class SiteTrainers implements LocalTrainer {
       return SiteTrainers.open(
           config,
           bySettings.computeIfAbsent(
-              new Settings(threads, precision), any -> new TrainingEngine(threads, 1, precision)),
+              new Settings(threads, precision, config.training().backendOrDefault()),
+              any -> new TrainingEngine(threads, 1, precision)),
           false);
     }
 

@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
 
 /**
@@ -17,10 +18,13 @@ import io.tributary.training.engine.Precision;
  * @param threads of the maths library; default: all cores. Fixed when the home is made, because
  *     another number gives other bits ({@link SiteHome})
  * @param precision of the products in fine-tuning: auto (the default), float32 or bfloat16
+ * @param backend that computes a model with a base in the DL4J engine: cpu or nd4j. Default: that
+ *     of {@code TRIBUTARY_BACKEND}; else nd4j in a CUDA build, and cpu in any other
  */
-public record SiteTraining(Integer steps, Integer threads, String precision) {
+public record SiteTraining(Integer steps, Integer threads, String precision, String backend) {
   private static final int MAX_THREADS = 256;
   private static final String PRECISION = "training.precision";
+  private static final String BACKEND = "training.backend";
 
   /** Everything as the job says, on all cores. */
   public static final SiteTraining AS_THE_JOB_SAYS = new SiteTraining(null, null);
@@ -30,6 +34,9 @@ public record SiteTraining(Integer steps, Integer threads, String precision) {
     if (precision != null && Precision.of(PRECISION, precision) == Precision.AUTO) {
       precision = null;
     }
+    if (backend != null) {
+      BackendKind unusedButChecked = BackendKind.of(BACKEND, backend);
+    }
     if (threads != null) {
       Checks.range("training.threads", threads, 1, MAX_THREADS);
     }
@@ -38,10 +45,20 @@ public record SiteTraining(Integer steps, Integer threads, String precision) {
     }
   }
 
+  /** With the default back end. */
+  @JsonCreator(mode = JsonCreator.Mode.DISABLED)
+  public SiteTraining(Integer steps, Integer threads, String precision) {
+    this(steps, threads, precision, null);
+  }
+
   /** With the precision that suits the processor. */
   @JsonCreator(mode = JsonCreator.Mode.DISABLED)
   public SiteTraining(Integer steps, Integer threads) {
     this(steps, threads, null);
+  }
+
+  BackendKind backendOrDefault() {
+    return backend == null ? BackendKind.ofProcess() : BackendKind.of(BACKEND, backend);
   }
 
   Precision precisionOrAuto() {

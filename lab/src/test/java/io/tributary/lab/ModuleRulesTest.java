@@ -8,6 +8,8 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -121,6 +124,39 @@ class ModuleRulesTest {
     for (String module : List.of("common", "certs", "client", "coordinator", "simulation", "cli")) {
       forbid(module, MATHS);
     }
+  }
+
+  /** Else a value could cross a GPU's bus uncounted, or an operation run that CUDA lacks. */
+  @Test
+  void theNd4jBackendMovesValuesOnlyInTransfersAndComputesOnlyInOps() {
+    String backend = ROOT + "training.backend.nd4j";
+    Set<String> calls = new TreeSet<>();
+    for (JavaClass each : classes.that(resideInAPackage(backend))) {
+      String outer = each.getName().substring(backend.length() + 1).replaceFirst("\\$.*", "");
+      for (JavaAccess<?> call : each.getAccessesFromSelf()) {
+        String target = call.getTargetOwner().getSimpleName() + "." + call.getName();
+        boolean onlyShapes =
+            target.matches(
+                "INDArray.(get|reshape|permute|shape|equalShapes|size|rank|length|dataType|close)"
+                    + "|(NDArrayIndex|DataType).*");
+        boolean ofOps =
+            outer.equals("Ops")
+                && call.getTargetOwner().getPackageName().startsWith("org.nd4j.linalg.api.ops");
+        if (resideInAnyPackage(MATHS).test(call.getTargetOwner())
+            && !(onlyShapes || ofOps || outer.equals("Transfers"))) {
+          calls.add(outer + ": " + target);
+        }
+      }
+    }
+    assertThat(calls)
+        .containsExactly(
+            "Nd4jBackend: AffinityManager.getDeviceForCurrentThread",
+            "Nd4jBackend: NativeOps.getDeviceTotalMemory",
+            "Nd4jBackend: NativeOpsHolder.getDeviceNativeOps",
+            "Nd4jBackend: NativeOpsHolder.getInstance",
+            "Nd4jBackend: Nd4j.getAffinityManager",
+            "Nd4jTensor: Nd4j.createUninitializedDetached",
+            "Ops: Nd4j.getExecutioner");
   }
 
   @Test

@@ -1,8 +1,11 @@
 package io.tributary.training;
 
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.RecurrentConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.cpu.Processor;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.FineTuningEngine;
@@ -30,14 +33,35 @@ public final class ModelEngines {
       TextModelConfig config, int batchSize, boolean forTraining, Precision precision) {
     return LocalTorch.computes(config)
         ? new TorchEngine(LocalTorch.runtime(), (TransformerConfig) config, forTraining)
-        : dl4j(config, batchSize, forTraining, precision);
+        : dl4j(config, batchSize, forTraining, precision, BackendKind.ofProcess());
   }
 
-  /** The same, but never PyTorch. */
+  /** What computes a model with a base in commands and simulations: cpu, nd4j or pytorch. */
+  public static String localBackend(ModelConfig config) {
+    return LocalTorch.computes(config) ? "pytorch" : BackendKind.ofProcess().toString();
+  }
+
+  /** How a back end computes here, in a few words. */
+  public static String describe(BackendKind backend, Precision precision) {
+    return switch (backend) {
+      case CPU -> Processor.describe(precision);
+      case ND4J -> (backend.onGpu() ? "on the GPU" : "on the CPU") + ", float32";
+    };
+  }
+
+  /**
+   * Opens an engine, but never PyTorch.
+   *
+   * @param backend for a model with a base, as the precision is
+   */
   public static LanguageModelEngine dl4j(
-      TextModelConfig config, int batchSize, boolean forTraining, Precision precision) {
+      TextModelConfig config,
+      int batchSize,
+      boolean forTraining,
+      Precision precision,
+      BackendKind backend) {
     if (config.base() != null) {
-      return new FineTuningEngine((TransformerConfig) config, precision);
+      return new FineTuningEngine((TransformerConfig) config, backend, precision);
     }
     return config instanceof RecurrentConfig recurrent
         ? new RecurrentEngine(recurrent, batchSize, forTraining)

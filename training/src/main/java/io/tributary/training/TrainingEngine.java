@@ -3,6 +3,7 @@ package io.tributary.training;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tensor.Layout;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
@@ -10,7 +11,6 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
-import io.tributary.training.finetune.Processor;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -375,7 +375,7 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Whether this installation has DL4J's backend for CUDA. Loads nothing. */
   public static boolean builtForCuda() {
-    return Processor.builtForCuda();
+    return BackendKind.builtForCuda();
   }
 
   /** Of the maths library. */

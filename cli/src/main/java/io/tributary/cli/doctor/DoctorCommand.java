@@ -218,8 +218,7 @@ final class DoctorCommand extends Verb {
     if (selfTest || Stream.of(connect, ca, proxy, directory, python).anyMatch(Objects::nonNull)) {
       throw usage("--job goes only with --config; TRIBUTARY_PYTHON names the Python for it");
     }
-    Optional<EngineRules> site =
-        Optional.ofNullable(config).map(file -> SiteConfig.read(file).engine());
+    Optional<SiteConfig> site = Optional.ofNullable(config).map(SiteConfig::read);
     LiveLine.show(() -> Activity.working("reads the model's config.json"));
     JobOutline outline =
         JobOutline.read(job)
@@ -229,7 +228,7 @@ final class DoctorCommand extends Verb {
                         job
                             + " has no model.from, and only a pretrained model's memory is estimated: try the job with `tributary simulate`"));
     JobMemory report =
-        site.map(rules -> JobMemory.atSite(outline, rules)).orElseGet(() -> JobMemory.of(outline));
+        site.map(own -> JobMemory.atSite(outline, own)).orElseGet(() -> JobMemory.of(outline));
     output.print(report, report::print);
     return report.exitCode();
   }

@@ -1,5 +1,7 @@
 package io.tributary.cli.doctor;
 
+import io.tributary.client.SiteConfig;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.train.TaskRefusedException;
@@ -47,13 +49,17 @@ record JobMemory(
   }
 
   /** On the engine of a site's file. */
-  static JobMemory atSite(JobOutline job, EngineRules rules) {
+  static JobMemory atSite(JobOutline job, SiteConfig site) {
+    EngineRules rules = site.engine();
+    String stated = site.training().backend();
+    BackendKind backend =
+        stated == null ? BackendKind.ofProcess() : BackendKind.of("training.backend", stated);
     try {
       PretrainedEngines.requireEngine(rules, job.model());
     } catch (TaskRefusedException e) {
       return of(job, job.toTrain(), Optional.ofNullable(e.getMessage()));
     }
-    MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model());
+    MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model(), backend);
     return of(
         job,
         job.toTrain(engine),

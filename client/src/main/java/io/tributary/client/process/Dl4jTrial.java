@@ -7,9 +7,9 @@ import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.system.NativeFailure;
 import io.tributary.training.DeviceReport;
 import io.tributary.training.TrainingEngine;
-import io.tributary.training.finetune.TrialProduct;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,9 @@ final class Dl4jTrial {
   private static final int OUTPUT_BYTES = 1 << 16;
   private static final Pattern PASSED_ON =
       Pattern.compile(
-          "org\\.(bytedeco|nd4j)\\..*|java\\.library\\.path|java\\.io\\.tmpdir|user\\.home");
+          "org\\.(bytedeco|nd4j)\\..*|java\\.library\\.path|java\\.io\\.tmpdir|user\\.home|tributary\\.cache");
+  private static final Pattern COMPILER_OPTIONS =
+      Pattern.compile("(--add-exports|-XX:CompileCommand|-XX:TieredStopAtLevel)=.*");
 
   private Dl4jTrial() {}
 
@@ -54,10 +56,10 @@ final class Dl4jTrial {
     }
     return String.format(
         Locale.ROOT,
-        "ND4J on %s; product within %.1e, %s",
+        "ND4J on %s; %s; %s",
         backend,
-        TrialNumbers.tolerated("a matrix product", TrialProduct.error()),
-        TrialSteps.run(scratch, own -> own).verdict());
+        TrialSteps.run(scratch, own -> own).verdict(),
+        LoraTrial.run(scratch));
   }
 
   static TrialResult run(OptionalInt gpu) {
@@ -77,10 +79,13 @@ final class Dl4jTrial {
     command.addAll(
         List.of(
             "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
             "-XX:-CreateCoredumpOnCrash",
             "-XX:ErrorFile=" + scratch.resolve("crash"),
             "-Dtributary.log.level=ERROR"));
+    // The CPU's speed is true only with the launcher's options for the vector kernels.
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(COMPILER_OPTIONS.asMatchPredicate())
+        .forEach(command::add);
     System.getProperties().stringPropertyNames().stream()
         .filter(PASSED_ON.asMatchPredicate())
         .forEach(name -> command.add("-D" + name + "=" + System.getProperty(name)));

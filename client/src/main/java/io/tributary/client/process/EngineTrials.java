@@ -5,8 +5,8 @@ import io.tributary.training.TrainingEngine;
 import java.util.OptionalInt;
 
 /**
- * Tries an engine: a matrix product and training steps, compared with the CPU's. Each trial has a
- * process of its own, because a driver that does not fit may end the process that calls it.
+ * Tries an engine: training steps, compared with the CPU's. Each trial has a process of its own,
+ * because a driver that does not fit may end the process that calls it.
  */
 public interface EngineTrials {
   /** Those of this installation. */

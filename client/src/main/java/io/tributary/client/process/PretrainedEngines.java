@@ -1,5 +1,6 @@
 package io.tributary.client.process;
 
+import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.model.Architecture;
@@ -9,10 +10,10 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.GpuCard;
 import io.tributary.training.ModelEngines;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.MemoryNeed;
-import io.tributary.training.finetune.Processor;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
@@ -27,6 +28,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
 
   private final EngineRules rules;
   private final Precision precision;
+  private final BackendKind backend;
   private final boolean prefersPyTorch;
   private final boolean onGpu;
   private final TorchRuntime runtime; // null with engine: dl4j
@@ -40,7 +42,12 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
    *     only what that lacks, on the CPU
    */
   public PretrainedEngines(
-      EngineRules rules, LocalTrainer chosen, int threads, Precision precision) {
+      EngineRules rules,
+      LocalTrainer chosen,
+      int threads,
+      Precision precision,
+      BackendKind backend) {
+    this.backend = backend;
     this.precision = precision;
     this.rules = rules;
     this.prefersPyTorch = chosen instanceof TorchTrainer;
@@ -102,23 +109,23 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   /** What training takes on the engine that gets a model, after {@link #requireAble}. */
   public MemoryNeed need(TransformerConfig model) {
     requireAble(model);
-    return JobOutline.of(model).toTrain(engine(rules, model, onGpu));
+    return JobOutline.of(model).toTrain(engine(rules, model, onGpu, backend));
   }
 
   /**
    * The engine that a site with these rules will give a model to, if its GPU passes the trial.
    * Starts no Python.
    */
-  public static MemoryNeed.Engine expected(EngineRules rules, ModelConfig model) {
+  public static MemoryNeed.Engine expected(EngineRules rules, ModelConfig model, BackendKind backend) {
     boolean onGpu =
         rules.kind() != EngineRules.Kind.DL4J
             && (rules.device() == null
                 ? !GpuCard.installed().isEmpty()
                 : !rules.device().equals("cpu"));
-    return engine(rules, model, onGpu);
+    return engine(rules, model, onGpu, backend);
   }
 
-  private static MemoryNeed.Engine engine(EngineRules rules, ModelConfig model, boolean onGpu) {
+  private static MemoryNeed.Engine engine(EngineRules rules, ModelConfig model, boolean onGpu, BackendKind backend) {
     if (onGpu) {
       return MemoryNeed.Engine.PYTORCH_GPU;
     }
@@ -126,7 +133,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
             || Architecture.of(model).isPresent()
             || TuningRules.quantizesBase(model)
         ? MemoryNeed.Engine.PYTORCH_CPU
-        : MemoryNeed.Engine.DL4J;
+        : MemoryNeed.Engine.of(backend);
   }
 
   private boolean needsPyTorch(ModelConfig model) {
@@ -148,9 +155,14 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
       }
     }
     if (model.base() != null) {
-      LOG.info("fine-tuning with {}", Processor.describe(precision));
+      LOG.info(
+          "fine-tuning with backend={} ({})", backend, ModelEngines.describe(backend, precision));
     }
-    return ModelEngines.dl4j(model, batchSize, forTraining, precision);
+    LanguageModelEngine engine = ModelEngines.dl4j(model, batchSize, forTraining, precision, backend);
+    if (engine instanceof FineTuningEngine tuned && tuned.recomputes()) {
+      LOG.info("the activations do not fit into memory, so each step computes them again (gradient checkpointing)");
+    }
+    return engine;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tributary.client.process;
 
+import io.tributary.training.backend.BackendKind;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.client.train.EvaluationTask;
@@ -224,7 +225,7 @@ public final class TorchTrainer implements LocalTrainer {
       TransformerConfig model = (TransformerConfig) job.modelConfig();
       PretrainedEngines.requireEngine(rules, model);
       JobOutline.of(model)
-          .toTrain(PretrainedEngines.expected(rules, model))
+          .toTrain(PretrainedEngines.expected(rules, model, BackendKind.ofProcess()))
           .objection()
           .ifPresent(
               why -> {

@@ -8,6 +8,7 @@ import io.tributary.common.tls.CertificateFiles;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
+import io.tributary.training.ModelEngines;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,9 @@ public record RunOutcome(
     Map<String, Object> json = Json.fields(result);
     if (siteColumn != null) {
       json.put("partition", "column:" + siteColumn);
+    }
+    if (options.job().model().base() != null) {
+      json.put("backend", ModelEngines.localBackend(options.job().modelConfig()));
     }
     if (test != null) {
       json.put("testLoss", test.loss());

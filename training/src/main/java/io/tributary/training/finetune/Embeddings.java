@@ -1,66 +1,63 @@
 package io.tributary.training.finetune;
 
 import io.tributary.common.model.ModelTensors;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.Weight;
 import io.tributary.training.engine.VocabularyEnds;
 import io.tributary.training.pretrained.Checkpoint;
 import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** The first vector of each token: its own, that of its position, and that of its token type. */
 final class Embeddings {
   private final Workspace space;
-  private final Workspace.Weight tokens;
-  private final Workspace.Weight positions; // with token type 0 added; null where they are rotary
-  private float[] secondType; // read at the first pair of texts
+  private final Backend backend;
+  private final Weight tokens; // (V, d)
+  private final Weight positions; // with token type 0 added; null where they are rotary
+  private Tensor types; // (2, d): what each type adds to type 0; read at the first pair of texts
 
   Embeddings(Workspace space) {
     this.space = space;
+    this.backend = space.backend;
     this.tokens = space.weight(ModelTensors.TOKEN_EMBEDDING);
     this.positions = space.weight(ModelTensors.POSITION_EMBEDDING);
   }
 
   /** (N, d), valid until the next call. */
-  Matrix forward(List<Sequence> sequences) {
-    Matrix x =
-        space.scratch(
-            "embedded", sequences.get(sequences.size() - 1).lastRow() + 1, space.config.width());
-    float[] sum = new float[x.columns];
-    float[] term = new float[x.columns];
-    for (Sequence sequence : sequences) {
-      int[] rows = positionRows(sequence);
-      for (int i = 0; i < rows.length; i++) {
-        tokens
-            .value()
-            .get(
-                VocabularyEnds.requireToken(sequence.tokens()[i], space.config.vocabularySize()),
-                sum);
-        if (positions != null) {
-          positions.value().get(rows[i], term);
-          Vectors.add(sum, term);
-        }
-        if (sequence.types()[i] != 0) {
-          Vectors.add(sum, secondType());
-        }
-        x.put(sequence.firstRow() + i, sum);
-      }
+  Tensor forward(List<Sequence> sequences) {
+    int[] ids = joined(sequences, Sequence::tokens);
+    for (int id : ids) {
+      VocabularyEnds.requireToken(id, space.config.vocabularySize());
+    }
+    Tensor x = space.scratch("embedded", ids.length, space.config.width());
+    backend.gatherRows(tokens.value(), ids, false, x);
+    if (positions != null) {
+      backend.gatherRows(positions.value(), joined(sequences, this::positionRows), true, x);
+    }
+    int[] typeRows =
+        IntStream.of(joined(sequences, Sequence::types)).map(type -> type == 0 ? 0 : 1).toArray();
+    if (prepare(typeRows)) {
+      backend.gatherRows(types, typeRows, true, x);
     }
     return x;
   }
 
-  /** Adds to the gradients of the embeddings, if they are trained. */
-  void backward(List<Sequence> sequences, Matrix gradient) {
+  /** Adds (N, d) to the gradients of the embeddings, if they are trained. */
+  void backward(List<Sequence> sequences, Tensor gradient) {
     if (tokens.gradient() == null) {
       return;
     }
-    for (Sequence sequence : sequences) {
-      int[] rows = positionRows(sequence);
-      for (int i = 0; i < rows.length; i++) {
-        Matrix own = gradient.rows(sequence.firstRow() + i, 1);
-        tokens.gradient().rows(sequence.tokens()[i], 1).add(own);
-        if (positions != null) {
-          positions.gradient().rows(rows[i], 1).add(own);
-        }
-      }
+    backend.scatterAddRows(gradient, joined(sequences, Sequence::tokens), tokens.gradient());
+    if (positions != null) {
+      backend.scatterAddRows(gradient, joined(sequences, this::positionRows), positions.gradient());
     }
+  }
+
+  private static int[] joined(List<Sequence> sequences, Function<Sequence, int[]> part) {
+    return sequences.stream().map(part).flatMapToInt(IntStream::of).toArray();
   }
 
   /** RoBERTa does not count its padding token, not even within a text. */
@@ -74,12 +71,17 @@ final class Embeddings {
     return rows;
   }
 
-  float[] secondType() {
-    if (secondType == null) {
+  /** Says whether any token is of the second type, and then loads that type's vector. */
+  boolean prepare(int[] tokenTypes) {
+    boolean needed = IntStream.of(tokenTypes).anyMatch(type -> type != 0);
+    if (needed && types == null) {
+      int width = space.config.width();
+      float[] values = new float[2 * width];
       try (Checkpoint checkpoint = Checkpoint.of(space.config.base())) {
-        secondType = checkpoint.secondType(space.config.width());
+        System.arraycopy(checkpoint.secondType(width), 0, values, width, width);
       }
+      types = space.constant(2, width, values);
     }
-    return secondType;
+    return needed;
   }
 }

@@ -2,6 +2,12 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.KeyValueCache;
+import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.cpu.CpuBackend;
+import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ContextWindows;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
@@ -23,16 +29,26 @@ public final class FineTunedDecoder implements DecodingEngine {
   private final Workspace space;
   private final Backbone backbone;
   private final Head head;
-  private List<PastKeys> past;
-  private List<PastKeys> spare; // what a beam search copies into
+  private List<KeyValueCache> past;
+  private List<KeyValueCache> spare; // what a beam search copies into
 
   /**
-   * Opens an engine.
+   * Opens an engine on this process's back end.
    *
    * @param cached false computes every position anew for each token
    */
   public FineTunedDecoder(
       TransformerConfig config, float[] parameters, int sequences, boolean cached) {
+    this(config, parameters, sequences, cached, BackendKind.ofProcess());
+  }
+
+  /** The same on a back end of the caller's choice. */
+  public FineTunedDecoder(
+      TransformerConfig config,
+      float[] parameters,
+      int sequences,
+      boolean cached,
+      BackendKind kind) {
     DecodedModel.requireGenerative(config);
     DecodedModel.requireCount(config, parameters);
     MemoryNeed.toGenerate(config, sequences, 1).require(1);
@@ -40,13 +56,19 @@ public final class FineTunedDecoder implements DecodingEngine {
     this.cached = cached;
     this.windows = new ContextWindows(sequences, positions(config), config.vocabularySize());
     this.logits = new float[Math.multiplyExact(sequences, config.vocabularySize())];
-    this.past = Stream.generate(() -> new PastKeys(config)).limit(sequences).toList();
-    this.spare = Stream.generate(() -> new PastKeys(config)).limit(sequences).toList();
-    this.space = new Workspace(config, DecodingProducts.open(), false);
+    Backend backend =
+        switch (kind) {
+          case CPU -> CpuBackend.forGeneration(config);
+          case ND4J -> new Nd4jBackend(config, /* trains= */ false);
+        };
+    this.past = Stream.generate(() -> new KeyValueCache(config, backend)).limit(sequences).toList();
+    this.spare =
+        Stream.generate(() -> new KeyValueCache(config, backend)).limit(sequences).toList();
+    this.space = new Workspace(config, backend);
     this.backbone = new Backbone(space);
     this.head = new Head(space);
-    space.load(parameters);
-    space.release();
+    space.load(parameters, KeptActivations.NONE);
+    space.parameters.release();
   }
 
   /**
@@ -94,25 +116,30 @@ public final class FineTunedDecoder implements DecodingEngine {
   }
 
   private float[] advance() {
+    space.requireOpen();
     for (List<Sequence> next = pending(); !next.isEmpty(); next = pending()) {
-      Matrix last =
-          head.forward(backbone.forward(next, next.stream().mapToInt(Sequence::lastRow).toArray()));
-      for (int row = 0; row < last.rows; row++) {
-        Sequence sequence = next.get(row);
-        last.get(row, logits, sequence.index() * last.columns);
-        sequence.past().length += sequence.tokens().length;
-      }
+      advance(next);
     }
     return logits;
+  }
+
+  private void advance(List<Sequence> sequences) {
+    int[] lastRows = sequences.stream().mapToInt(Sequence::lastRow).toArray();
+    space.backend.read(
+        head.forward(backbone.forward(sequences, lastRows)),
+        (values, row) ->
+            System.arraycopy(
+                values, 0, logits, sequences.get(row).index() * values.length, values.length));
+    sequences.forEach(sequence -> sequence.cache().length += sequence.tokens().length);
   }
 
   /** A micro-batch of the tokens whose keys are not kept yet. */
   private List<Sequence> pending() {
     List<Sequence> next = new ArrayList<>();
     int rows = 0;
-    for (int s = 0; s < past.size() && next.size() < MemoryNeed.logitRows(config); s++) {
+    for (int s = 0; s < past.size() && next.size() < space.sizes.logitRows(); s++) {
       int held = past.get(s).length;
-      int count = Math.min(windows.length(s) - held, MemoryNeed.microBatchRows(config) - rows);
+      int count = Math.min(windows.length(s) - held, space.sizes.microBatchRows() - rows);
       if (count > 0) {
         next.add(
             new Sequence(
@@ -130,7 +157,7 @@ public final class FineTunedDecoder implements DecodingEngine {
   @Override
   public void reorder(int[] parents) {
     windows.reorder(parents);
-    List<PastKeys> old = past;
+    List<KeyValueCache> old = past;
     past = spare;
     spare = old;
     for (int s = 0; s < parents.length; s++) {
@@ -140,13 +167,13 @@ public final class FineTunedDecoder implements DecodingEngine {
 
   @Override
   public long cacheBytes() {
-    return Stream.concat(past.stream(), spare.stream()).mapToLong(PastKeys::bytes).sum();
+    return Stream.concat(past.stream(), spare.stream()).mapToLong(KeyValueCache::bytes).sum();
   }
 
   @Override
   public void close() {
-    past.forEach(PastKeys::free);
-    spare.forEach(PastKeys::free);
+    past.forEach(KeyValueCache::free);
+    spare.forEach(KeyValueCache::free);
     space.close();
   }
 }

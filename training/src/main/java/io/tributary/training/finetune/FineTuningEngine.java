@@ -2,10 +2,15 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
-import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.cpu.CpuBackend;
+import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.pretrained.StoredTypes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -13,74 +18,98 @@ import java.util.function.ObjIntConsumer;
 
 /**
  * Loss, gradient and logits of a model with a frozen base, for batches of any size. Padding is left
- * out, and the rest is split into micro-batches whose gradients add up. That split follows from the
- * job alone and never from the machine, so the bits do too.
+ * out, and the rest is split into micro-batches whose gradients add up.
  */
 public final class FineTuningEngine implements LanguageModelEngine {
-  private final TransformerConfig config;
   private final Workspace space;
+  private final KeptActivations kept;
   private final Backbone backbone;
   private final Head head;
 
-  /** Opens an engine, and loads the base unless another one has. */
+  /** Opens an engine on this process's back end, and loads the base unless another one has. */
   public FineTuningEngine(TransformerConfig config) {
-    this(config, Precision.FLOAT32);
+    this(config, BackendKind.ofProcess(), Precision.FLOAT32);
   }
 
-  /** The same with a choice of precision. */
-  public FineTuningEngine(TransformerConfig config, Precision precision) {
-    this(config, Processor.products(precision, config.width()));
+  /** The same with a choice of back end, and of the precision of the CPU's. */
+  public FineTuningEngine(TransformerConfig config, BackendKind kind, Precision precision) {
+    this(
+        config,
+        open(config, kind, precision),
+        keptActivations(config, kind));
   }
 
-  FineTuningEngine(TransformerConfig config, Products products) {
-    MemoryNeed.toAnswer(config).require(1);
-    this.config = config;
-    this.space = new Workspace(config, products, true);
+  /**
+   * The same on a back end that the engine takes over.
+   *
+   * @param kept by a step that trains the blocks
+   */
+  public FineTuningEngine(TransformerConfig config, Backend backend, KeptActivations kept) {
+    this.space = new Workspace(config, backend);
+    this.kept = config.tuning().kind() == TuningRules.Kind.HEAD_ONLY ? KeptActivations.NONE : kept;
     this.backbone = new Backbone(space);
     this.head = new Head(space);
   }
 
+  private static Backend open(TransformerConfig config, BackendKind kind, Precision precision) {
+    MemoryNeed.toAnswer(config, StoredTypes.of(config), MemoryNeed.Engine.of(kind))
+        .onGpuOf(gpuBytes(kind))
+        .require(1);
+    return switch (kind) {
+      case CPU -> CpuBackend.forTraining(config, precision);
+      case ND4J -> new Nd4jBackend(config, /* trains= */ true);
+    };
+  }
+
+  private static KeptActivations keptActivations(TransformerConfig config, BackendKind kind) {
+    return MemoryNeed.keptActivations(
+        config, StoredTypes.of(config), MemoryNeed.Engine.of(kind), gpuBytes(kind));
+  }
+
+  private static long gpuBytes(BackendKind kind) {
+    return kind.onGpu() ? Nd4jBackend.gpuBytes() : Long.MAX_VALUE;
+  }
+
+  /** Whether a step computes activations again, because they would not all fit. */
+  public boolean recomputes() {
+    return kept == KeptActivations.BLOCK_INPUTS;
+  }
+
   @Override
   public double lossAndGradient(float[] parameters, TokenBatch batch, float[] gradient) {
-    space.load(parameters);
-    ComputeThreads.splitValues(
-        0, gradient.length, (from, to) -> Arrays.fill(gradient, from, to, 0));
-    space.addTo(gradient);
-    space.training = config.tuning().kind() != TuningRules.Kind.HEAD_ONLY;
+    space.load(parameters, kept);
+    space.parameters.startGradient(gradient);
     int targets = Math.max(1, batch.targetCount());
     double loss = 0;
-    for (MicroBatch micro : MicroBatch.of(config, batch, true)) {
+    for (MicroBatch micro : MicroBatch.of(space.sizes, batch, true)) {
       int[] slots = micro.slots();
-      Matrix vectors = backbone.forward(micro.sequences, micro.askedRows());
-      Matrix byVectors = space.scratch("by-vectors", vectors.rows, vectors.columns);
-      int step = Products.evenly(slots.length, MemoryNeed.logitRows(config));
+      Tensor vectors = backbone.forward(micro.sequences, micro.askedRows()); // (A, d)
+      Tensor gradVectors = space.scratch("grad-vectors", vectors.rows(), vectors.columns());
+      int slices = (slots.length - 1) / space.sizes.logitRows() + 1;
+      int step = (slots.length - 1) / slices + 1;
       for (int first = 0; first < slots.length; first += step) {
         int count = Math.min(step, slots.length - first);
-        Matrix logits = head.forward(vectors.rows(first, count));
+        Tensor logits = head.forward(vectors.rows(first, count));
         loss +=
-            Losses.sumAndGradient(
-                config.head(),
-                logits,
-                batch,
-                Arrays.copyOfRange(slots, first, first + count),
-                1f / targets);
-        head.backward(logits, byVectors.rows(first, count));
+            head.loss(logits, batch, Arrays.copyOfRange(slots, first, first + count), 1f / targets);
+        head.backward(logits, gradVectors.rows(first, count));
       }
-      if (space.training) {
-        backbone.backward(micro.sequences, byVectors, List.of());
+      if (kept != KeptActivations.NONE) {
+        backbone.backward(micro.sequences, gradVectors, List.of());
       }
     }
-    space.release();
+    space.parameters.finishGradient();
+    space.parameters.release();
     return loss / targets;
   }
 
   /**
-   * What computes the gradients of several short records at once, if this model and machine allow
+   * What computes the gradients of several short records at once, if this model and back end allow
    * that.
    */
   public Optional<PackedRecords> packedRecords(float[] parameters) {
-    return PackedRecords.serve(config)
-        ? Optional.of(new PackedRecords(space, backbone, head, parameters))
+    return PackedRecords.serve(space)
+        ? Optional.of(new PackedRecords(space, backbone, head, parameters, kept))
         : Optional.empty();
   }
 
@@ -105,24 +134,19 @@ public final class FineTuningEngine implements LanguageModelEngine {
 
   private void answer(
       float[] parameters, TokenBatch batch, boolean onlyTargets, ObjIntConsumer<float[]> each) {
-    space.load(parameters);
-    space.training = false;
-    float[] values = new float[head.answers()];
-    for (MicroBatch micro : MicroBatch.of(config, batch, onlyTargets)) {
+    space.load(parameters, KeptActivations.NONE);
+    int step = space.sizes.logitRows();
+    for (MicroBatch micro : MicroBatch.of(space.sizes, batch, onlyTargets)) {
       int[] slots = micro.slots();
-      Matrix vectors = backbone.forward(micro.sequences, micro.askedRows());
-      vectors.inBlocks(
-          MemoryNeed.logitRows(config),
-          vectors.columns,
-          (first, column, slice) -> {
-            Matrix logits = head.forward(slice);
-            for (int row = 0; row < logits.rows; row++) {
-              logits.get(row, values);
-              each.accept(values, slots[first + row]);
-            }
-          });
+      Tensor vectors = backbone.forward(micro.sequences, micro.askedRows());
+      for (int first = 0; first < slots.length; first += step) {
+        int[] own = Arrays.copyOfRange(slots, first, Math.min(slots.length, first + step));
+        space.backend.read(
+            head.forward(vectors.rows(first, own.length)),
+            (logits, row) -> each.accept(logits, own[row]));
+      }
     }
-    space.release();
+    space.parameters.release();
   }
 
   @Override

@@ -1,10 +1,15 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.engine.LogitLoss;
+import io.tributary.training.engine.TokenBatch;
+import java.util.stream.IntStream;
 
 /**
- * From some of the backbone's vectors to logits: by the vocabulary's matrix or a classifier, in
- * some heads after a hidden layer.
+ * From some of the backbone's vectors to logits and their loss: by the vocabulary's matrix or a
+ * classifier, in some heads after a hidden layer.
  */
 final class Head {
   private final Workspace space;
@@ -24,17 +29,38 @@ final class Head {
     return last.outputs;
   }
 
-  /** The logits of these rows, valid until the next call. */
-  Matrix forward(Matrix x) {
+  /** From (rows, d) to logits (rows, answers), valid until the next call. */
+  Tensor forward(Tensor x) {
     return last.forward(
-        hidden == null ? x : hidden.forward(x), false, space.scratch("logits", x.rows, answers()));
+        hidden == null ? x : hidden.forward(x),
+        false,
+        space.scratch("logits", x.rows(), answers()));
   }
 
-  /** Writes the gradient of the rows that were given last. */
-  void backward(Matrix byLogits, Matrix byX) {
-    last.backward(byLogits, false, byX);
+  /**
+   * Returns the sum of the rows' losses, as transformers has them, and turns the logits into scale
+   * · their gradient.
+   *
+   * @param slots of the batch, one for each row of the logits
+   */
+  double loss(Tensor logits, TokenBatch batch, int[] slots, float scale) {
+    HeadRules rules = space.config.head();
+    if (!rules.realTargets()) {
+      return space.backend.crossEntropy(
+          logits, IntStream.of(slots).map(batch::target).toArray(), scale);
+    }
+    float[] targets = new float[slots.length * answers()];
+    for (int i = 0; i < targets.length; i++) {
+      targets[i] = batch.value(slots[i / answers()], i % answers());
+    }
+    return space.backend.logitLoss(LogitLoss.of(rules), logits, targets, scale);
+  }
+
+  /** Writes the gradient (rows, d) of the rows that were given last. */
+  void backward(Tensor gradLogits, Tensor gradInput) {
+    last.backward(gradLogits, false, gradInput);
     if (hidden != null) {
-      byX.assign(hidden.backward(byX));
+      space.backend.copy(hidden.backward(gradInput), gradInput);
     }
   }
 }

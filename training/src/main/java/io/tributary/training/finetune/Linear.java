@@ -1,122 +1,138 @@
 package io.tributary.training.finetune;
 
 import io.tributary.common.model.ModelTensors;
-import io.tributary.training.finetune.Products.Term;
-import io.tributary.training.finetune.Products.Turn;
-import io.tributary.training.finetune.Workspace.Weight;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.Matmul;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.Transpose;
+import io.tributary.training.backend.Weight;
 import java.util.ArrayList;
 import java.util.List;
 
-/** y = x·W + b + (alpha ÷ rank) · x·down·up, as far as the model has these tensors. */
+/**
+ * output = input · W + bias + (alpha ÷ r) · input · A · B, as far as the model has these tensors.
+ * The input is (N, in), W is (in, out) or its transpose, LoRA's A is (in, r), and its B is (r,
+ * out).
+ */
 final class Linear {
   final int outputs;
 
   private final Workspace space;
+  private final Backend backend;
   private final String name;
   private final Weight weight;
   private final Weight bias;
-  private final Weight down;
-  private final Weight up;
-  private final float scale;
+  private final Weight loraA;
+  private final Weight loraB;
+  private final float loraScale;
 
   /** Whether W is stored (out, in), as the token embedding is. */
-  private final boolean turned;
+  private final boolean transposed;
 
-  private Matrix input;
-  private Matrix narrow;
-  private Matrix byNarrow;
+  private Tensor input;
+  private Tensor lowRank; // (N, r): the scale times input · A
+  private Tensor gradLowRank; // (N, r): the gradient of input · A
 
   Linear(Workspace space, String name) {
     this.space = space;
+    this.backend = space.backend;
     this.name = name;
     boolean tied = name.equals(ModelTensors.HEAD) && space.config.head().tied();
     this.weight = space.weight(tied ? ModelTensors.TOKEN_EMBEDDING : ModelTensors.weight(name));
     this.bias = space.weight(ModelTensors.bias(name));
-    this.down = space.weight(ModelTensors.loraDown(name));
-    this.up = space.weight(ModelTensors.loraUp(name));
-    this.scale =
-        down == null ? 0 : (float) (space.config.tuning().alpha() / space.config.tuning().rank());
-    this.turned = tied || weight.turned();
-    this.outputs = turned ? weight.value().rows : weight.value().columns;
+    this.loraA = space.weight(ModelTensors.loraDown(name));
+    this.loraB = space.weight(ModelTensors.loraUp(name));
+    this.loraScale =
+        loraA == null ? 0 : (float) (space.config.tuning().alpha() / space.config.tuning().rank());
+    this.transposed = tied || weight.transposed();
+    this.outputs = transposed ? weight.value().rows() : weight.value().columns();
   }
 
-  /** Whether {@link #backward} reads x. */
+  /** Whether {@link #backward} reads the input. */
   boolean needsInput() {
-    return weight.gradient() != null || (down != null && down.gradient() != null);
+    return weight.gradient() != null || (loraA != null && loraA.gradient() != null);
   }
 
-  /** Writes y, or adds to it. x must stay as it is until {@link #backward}. */
-  Matrix forward(Matrix x, boolean adds, Matrix y) {
-    input = x;
-    List<Term> terms = new ArrayList<>();
-    terms.add(new Term(x, weight.value(), turned ? Turn.SECOND : Turn.NEITHER, 1));
-    if (down != null) {
-      narrow = space.scratch(name + ".narrow", x.rows, up.value().rows);
-      space.products.large(x, down.value(), Turn.NEITHER, scale, false, narrow);
-      terms.add(new Term(narrow, up.value(), Turn.NEITHER, 1));
+  /** Writes the output, or adds to it. The input must stay as it is until {@link #backward}. */
+  Tensor forward(Tensor input, boolean accumulate, Tensor output) {
+    this.input = input;
+    List<Matmul> terms = new ArrayList<>();
+    terms.add(
+        new Matmul(input, weight.value(), transposed ? Transpose.SECOND : Transpose.NEITHER, 1));
+    if (loraA != null) {
+      lowRank = space.scratch(name + ".low-rank", input.rows(), loraB.value().rows());
+      backend.matmul(
+          new Matmul(input, loraA.value(), Transpose.NEITHER, loraScale), false, lowRank);
+      terms.add(new Matmul(lowRank, loraB.value(), Transpose.NEITHER, 1));
     }
-    if (bias != null && adds) {
-      y.add(bias.value());
+    if (bias != null && accumulate) {
+      backend.add(bias.value(), output);
     }
-    space.products.layer(terms, adds ? y : bias == null ? null : bias.value(), y);
-    return y;
+    backend.linear(terms, accumulate ? output : bias == null ? null : bias.value(), output);
+    return output;
   }
 
   /**
-   * Adds to the gradients of what is trained, and writes that of x, or adds to it.
+   * Adds to the gradients of what is trained, and writes that of the input, or adds to it.
    *
-   * @param byX null if nobody needs it
+   * @param gradInput null if nobody needs it
    */
-  Matrix backward(Matrix byY, boolean adds, Matrix byX) {
-    inputGradient(byY, adds, byX);
-    addGradients(byY);
-    return byX;
+  Tensor backward(Tensor gradOutput, boolean accumulate, Tensor gradInput) {
+    inputGradient(gradOutput, accumulate, gradInput);
+    addWeightGradients(gradOutput);
+    return gradInput;
   }
 
-  /** The first half of {@link #backward}, which does not read x. */
-  Matrix inputGradient(Matrix byY, boolean adds, Matrix byX) {
-    List<Term> terms = new ArrayList<>();
-    terms.add(new Term(byY, weight.value(), turned ? Turn.NEITHER : Turn.SECOND, 1));
-    byNarrow = down == null ? null : space.scratch("by-narrow", narrow.rows, narrow.columns);
-    if (down != null) {
-      space.products.large(byY, up.value(), Turn.SECOND, scale, false, byNarrow);
-      terms.add(new Term(byNarrow, down.value(), Turn.SECOND, 1));
+  /** The first half of {@link #backward}, which does not read the input. */
+  Tensor inputGradient(Tensor gradOutput, boolean accumulate, Tensor gradInput) {
+    List<Matmul> terms = new ArrayList<>();
+    terms.add(
+        new Matmul(
+            gradOutput, weight.value(), transposed ? Transpose.NEITHER : Transpose.SECOND, 1));
+    if (loraA != null) {
+      gradLowRank = space.scratch("grad-low-rank", lowRank.rows(), lowRank.columns());
+      backend.matmul(
+          new Matmul(gradOutput, loraB.value(), Transpose.SECOND, loraScale), false, gradLowRank);
+      terms.add(new Matmul(gradLowRank, loraA.value(), Transpose.SECOND, 1));
     }
-    if (byX != null) {
-      space.products.layer(terms, adds ? byX : null, byX);
+    if (gradInput != null) {
+      backend.linear(terms, accumulate ? gradInput : null, gradInput);
     }
-    return byX;
+    return gradInput;
   }
 
   /** The second half; no other layer may come between. */
-  void addGradients(Matrix byY) {
+  void addWeightGradients(Tensor gradOutput) {
     if (space.owners.isEmpty()) {
-      addGradients(byY, 0, byY.rows);
+      addWeightGradients(gradOutput, 0, gradOutput.rows());
     }
     for (Workspace.Owner owner : space.owners) {
-      space.addTo(owner.gradient());
-      addGradients(byY, owner.firstRow(), owner.rows());
+      backend.recordPacking().orElseThrow().addGradientsTo(owner.gradient());
+      addWeightGradients(gradOutput, owner.firstRow(), owner.rows());
     }
   }
 
-  private void addGradients(Matrix byY, int first, int count) {
-    Products products = space.products;
-    Matrix x = input.rows(first, count);
-    Matrix g = byY.rows(first, count);
+  private void addWeightGradients(Tensor gradOutput, int firstRow, int rows) {
+    Tensor x = input.rows(firstRow, rows);
+    Tensor g = gradOutput.rows(firstRow, rows);
     if (weight.gradient() != null) {
-      products.layer(
-          List.of(new Term(turned ? g : x, turned ? x : g, Turn.FIRST, 1)),
+      backend.linear(
+          List.of(new Matmul(transposed ? g : x, transposed ? x : g, Transpose.FIRST, 1)),
           weight.gradient(),
           weight.gradient());
     }
     if (bias != null && bias.gradient() != null) {
-      bias.gradient().add(g);
+      backend.add(g, bias.gradient());
     }
-    if (up != null) {
-      products.large(narrow.rows(first, count), g, Turn.FIRST, 1, true, up.gradient());
+    if (loraB != null) {
+      backend.matmul(
+          new Matmul(lowRank.rows(firstRow, rows), g, Transpose.FIRST, 1), true, loraB.gradient());
     }
-    if (down != null && down.gradient() != null) {
-      products.large(x, byNarrow.rows(first, count), Turn.FIRST, 1, true, down.gradient());
+    if (loraA != null && loraA.gradient() != null) {
+      backend.matmul(
+          new Matmul(x, gradLowRank.rows(firstRow, rows), Transpose.FIRST, 1),
+          true,
+          loraA.gradient());
     }
   }
 }

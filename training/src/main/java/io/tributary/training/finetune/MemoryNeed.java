@@ -1,5 +1,7 @@
 package io.tributary.training.finetune;
 
+import io.tributary.training.backend.KeyValueCache;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
@@ -29,15 +31,6 @@ public record MemoryNeed(
     long heapBytes,
     Engine engine,
     long gpuLimitBytes) {
-  /** Activations are allocated in multiples of so many rows. */
-  static final int ROW_STEP = 64;
-
-  /** With fewer rows, a product spends its time on fetching the weights. */
-  private static final int LEAST_ROWS = 256;
-
-  /** Layers times width, up to which twice those rows cost little memory. */
-  private static final int SMALL_MODEL = 6 * 768;
-
   private static final int MOST_LOGITS = 1 << 24;
 
   /**
@@ -51,11 +44,16 @@ public record MemoryNeed(
   /** Python, PyTorch and transformers. */
   private static final long PYTHON_BYTES = 400L << 20;
 
+  /** What ND4J's kernels and cuBLAS take of a GPU. A guess: it has not been measured. */
+  private static final long CUDA_BYTES = 1L << 30;
+
   private static final Pattern IN_A_BLOCK = Pattern.compile("\\.\\d+\\.");
 
   /** What computes a model, and where. */
   public enum Engine {
     DL4J("DL4J"),
+    ND4J_CPU("DL4J, with the back end nd4j on the CPU"),
+    ND4J_GPU("DL4J on a GPU"),
     PYTORCH_CPU("PyTorch on the CPU"),
     PYTORCH_GPU("PyTorch on a GPU");
 
@@ -63,6 +61,20 @@ public record MemoryNeed(
 
     Engine(String words) {
       this.words = words;
+    }
+
+    /** The DL4J engine with this back end. */
+    public static Engine of(BackendKind backend) {
+      return backend == BackendKind.CPU ? DL4J : backend.onGpu() ? ND4J_GPU : ND4J_CPU;
+    }
+
+    /** Whether base and activations lie on a GPU. */
+    public boolean onGpu() {
+      return this == ND4J_GPU || this == PYTORCH_GPU;
+    }
+
+    private boolean isPyTorch() {
+      return this == PYTORCH_CPU || this == PYTORCH_GPU;
     }
 
     @Override
@@ -81,33 +93,43 @@ public record MemoryNeed(
     return new MemoryNeed(work, sharedBytes, nativeBytes, heapBytes, engine, bytes);
   }
 
-  /** Of training on the DL4J engine. */
-  public static MemoryNeed of(TransformerConfig model) {
-    return of(model, StoredTypes.of(model), Engine.DL4J);
+  /**
+   * Of training. The DL4J engine keeps all activations if they fit, and else recomputes them.
+   *
+   * @param gpuLimitBytes the memory of the GPU, for an engine that uses one
+   */
+  public static MemoryNeed of(
+      TransformerConfig model, StoredTypes base, Engine engine, long gpuLimitBytes) {
+    KeptActivations kept = keptActivations(model, base, engine, gpuLimitBytes);
+    return toTrain(model, base, engine, kept).onGpuOf(gpuLimitBytes);
   }
 
-  /** Of training on any engine. */
-  public static MemoryNeed of(TransformerConfig model, StoredTypes base, Engine engine) {
-    int layers = model.tuning().kind() == TuningRules.Kind.HEAD_ONLY ? 1 : model.layers();
+  static KeptActivations keptActivations(
+      TransformerConfig model, StoredTypes base, Engine engine, long gpuLimitBytes) {
+    if (model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
+      return KeptActivations.NONE;
+    }
+    MemoryNeed keeping = toTrain(model, base, engine, KeptActivations.ALL).onGpuOf(gpuLimitBytes);
+    return keeping.objection().isEmpty() ? KeptActivations.ALL : KeptActivations.BLOCK_INPUTS;
+  }
+
+  private static MemoryNeed toTrain(
+      TransformerConfig model, StoredTypes base, Engine engine, KeptActivations kept) {
     String work =
         "fine-tuning %s with model.context-length %d"
             .formatted(model.base(), model.contextLength());
-    return engine == Engine.DL4J
-        ? estimate(work, model, base, layers, HEAP_COPIES, 0)
-        : ofPyTorch(work, model, base, engine, layers, HEAP_COPIES);
+    int layers = kept == KeptActivations.NONE ? 1 : model.layers();
+    return engine.isPyTorch()
+        ? ofPyTorch(work, model, base, engine, layers, HEAP_COPIES)
+        : estimate(work, model, base, engine, kept, HEAP_COPIES, 0);
   }
 
-  /** Of predicting on the DL4J engine. */
-  static MemoryNeed toAnswer(TransformerConfig model) {
-    return toAnswer(model, StoredTypes.of(model), Engine.DL4J);
-  }
-
-  /** Of predicting on any engine. */
+  /** Of predicting. */
   public static MemoryNeed toAnswer(TransformerConfig model, StoredTypes base, Engine engine) {
     String work = model.base().toString();
-    return engine == Engine.DL4J
-        ? estimate(work, model, base, 1, 2, 0)
-        : ofPyTorch(work, model, base, engine, 1, 2);
+    return engine.isPyTorch()
+        ? ofPyTorch(work, model, base, engine, 1, 2)
+        : estimate(work, model, base, engine, KeptActivations.NONE, 2, 0);
   }
 
   /** Of generating so many texts side by side, each of so many tokens. */
@@ -118,13 +140,12 @@ public record MemoryNeed(
             * model.headWidth()
             * model.layers()
             * texts
-            * (tokens + ROW_STEP);
+            * (tokens + KeyValueCache.GROWTH);
     return estimate(
         "generating %d texts of %d tokens with %s".formatted(texts, tokens, model.base()),
         model,
         StoredTypes.of(model),
-        1,
-        3,
+Engine.of(BackendKind.ofProcess()), KeptActivations.NONE, 3,
         cache);
   }
 
@@ -142,7 +163,7 @@ public record MemoryNeed(
     long trained = model.wholeLayout().trainableCount();
     long ofOneLayer = 8L * model.width() + 4L * model.feedForwardWidth();
     long activations = model.contextLength() * ((long) keptLayers * model.width() + ofOneLayer);
-    long logits = Math.min(MOST_LOGITS, (long) model.contextLength() * answers(model));
+    long logits = Math.min(MOST_LOGITS, (long) model.contextLength() * StepSizes.answers(model));
     return new MemoryNeed(
         work,
         TuningRules.quantizesBase(model) ? quantizedBytes(model, base) : base.bytes(),
@@ -168,49 +189,23 @@ public record MemoryNeed(
       String work,
       TransformerConfig model,
       StoredTypes base,
-      int keptLayers,
-      int heapCopies,
+      Engine engine,
+ KeptActivations kept,      int heapCopies,
       long moreValues) {
     // Only bfloat16 is held as it is stored: float16 is widened.
     long baseBytes = base.bytes() + base.float16() * Short.BYTES;
     long trained = model.wholeLayout().trainableCount();
-    long layer =
-        4L * model.width()
-            + (model.variant().queryKeyNorm() ? 4L : 2L) * model.attentionWidth()
-            + 2L * model.keyValueHeads() * model.headWidth()
-            + (model.feedForward().gated() ? 3L : 2L) * model.feedForwardWidth();
-    long adapters =
-        4L * model.layers() * Vectors.padded(Objects.requireNonNullElse(model.tuning().rank(), 0));
-    long rows = (microBatchRows(model) + ROW_STEP - 1L) / ROW_STEP * ROW_STEP;
-    // Four layers more stand for the gradients of activations, shared keys, and both ends.
-    long scores = 2L * ROW_STEP * Runtime.getRuntime().availableProcessors() * (rows + ROW_STEP);
-    long activations =
-        scores
-            + rows * ((keptLayers + 4) * layer + adapters)
-            + Math.min(rows, logitRows(model)) * answers(model);
+    BackendKind backend = engine == Engine.DL4J ? BackendKind.CPU : BackendKind.ND4J;
+    // ND4J holds the trained values, their gradient, and their sum with the base.
+    long copies = backend == BackendKind.CPU ? 1 : 3;
+    long activations = new StepSizes(model, backend).activationValues(kept);
     return new MemoryNeed(
         work,
         baseBytes,
-        (trained + activations + moreValues) * Float.BYTES,
-        heapCopies * trained * Float.BYTES);
-  }
-
-  /**
-   * Most tokens of a micro-batch: one whole sequence, so that a machine which can do the job at all
-   * needs no smaller one.
-   */
-  static int microBatchRows(TransformerConfig model) {
-    boolean small = (long) model.layers() * model.width() <= SMALL_MODEL;
-    return Math.max(small ? 2 * LEAST_ROWS : LEAST_ROWS, model.contextLength());
-  }
-
-  /** Most rows whose logits are in memory at once. */
-  static int logitRows(TransformerConfig model) {
-    return Math.max(1, MOST_LOGITS / answers(model) / ROW_STEP) * ROW_STEP;
-  }
-
-  private static int answers(TransformerConfig model) {
-    return model.head().languageModel() ? model.vocabularySize() : model.head().classes();
+        (copies * trained + activations + moreValues) * Float.BYTES,
+        heapCopies * trained * Float.BYTES,
+        engine,
+        Long.MAX_VALUE);
   }
 
   /**
@@ -225,6 +220,9 @@ public record MemoryNeed(
             Math.min(
                 (limits.nativeBytes() - sharedBytes) / nativeBytes,
                 limits.heapBytes() / heapBytes));
+    if (engine == Engine.ND4J_GPU) {
+      fit = Math.min(fit, (gpuLimitBytes - gpuBytes(0)) / nativeBytes);
+    }
     return (int) Math.max(1, Math.min(Integer.MAX_VALUE, fit));
   }
 
@@ -235,14 +233,23 @@ public record MemoryNeed(
 
   /** What one engine takes of a GPU. */
   public long gpuBytes() {
-    return engine == Engine.PYTORCH_GPU ? sharedBytes + nativeBytes : 0;
+    return gpuBytes(1);
+  }
+
+  private long gpuBytes(int engines) {
+    return switch (engine) {
+      case DL4J, ND4J_CPU, PYTORCH_CPU -> 0;
+      case ND4J_GPU -> CUDA_BYTES + sharedBytes + engines * nativeBytes;
+      case PYTORCH_GPU -> engines * (sharedBytes + nativeBytes);
+    };
   }
 
   private long machineBytes(int engines) {
     return PROCESS_BYTES
         + engines * heapBytes
         + switch (engine) {
-          case DL4J -> sharedBytes + engines * nativeBytes;
+          // On a GPU, ND4J gives an array a mirror on the host as soon as it has a view.
+          case DL4J, ND4J_CPU, ND4J_GPU -> sharedBytes + engines * nativeBytes;
           case PYTORCH_CPU -> engines * (PYTHON_BYTES + sharedBytes + nativeBytes);
           case PYTORCH_GPU -> engines * PYTHON_BYTES;
         };
@@ -271,7 +278,7 @@ public record MemoryNeed(
         engines > 1
             ? "lower --workers from " + engines
             : "take a smaller model, or fewer tokens at once";
-    long ofLibrary = engine == Engine.DL4J ? sharedBytes + engines * nativeBytes : 0;
+    long ofLibrary = engine.isPyTorch() ? 0 : sharedBytes + engines * nativeBytes;
     return beyond(
             machineBytes(engines),
             limits.machineBytes(),
@@ -284,7 +291,7 @@ public record MemoryNeed(
                     limits.nativeBytes(),
                     "the maths library",
                     "raise TRIBUTARY_MEMORY, or " + less))
-        .or(() -> beyond(engines * gpuBytes(), gpuLimitBytes, "the GPU", less))
+        .or(() -> beyond(gpuBytes(engines), gpuLimitBytes, "the GPU", less))
         .or(
             () ->
                 beyond(

@@ -1,6 +1,6 @@
 package io.tributary.training.finetune;
 
-import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.backend.Sequence;
 import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,19 +9,14 @@ import java.util.stream.IntStream;
 
 /** Examples that are computed together, one below the other and without padding. */
 final class MicroBatch {
-  /**
-   * Tokens that may be shared, in times the most rows: attention copies their keys for each
-   * sequence.
-   */
-  static final int MOST_SHARED = 2;
-
   private static final int WORTH_SHARING = 4;
   final List<Example> examples = new ArrayList<>();
   final List<Sequence> sequences = new ArrayList<>();
-  private final int mostRows;
+  private final StepSizes sizes;
   private final boolean shares;
   private int rows;
   private int shared;
+  private int longest;
 
   /**
    * An empty one.
@@ -29,17 +24,17 @@ final class MicroBatch {
    * @param shares whether a beginning that an example has in common with the first one, such as a
    *     system prompt, is computed once; for causal models
    */
-  MicroBatch(int mostRows, boolean shares) {
-    this.mostRows = mostRows;
+  MicroBatch(StepSizes sizes, boolean shares) {
+    this.sizes = sizes;
     this.shares = shares;
   }
 
   /** Packs the examples of a batch in their order. */
-  static List<MicroBatch> of(TransformerConfig config, TokenBatch batch, boolean onlyTargets) {
+  static List<MicroBatch> of(StepSizes sizes, TokenBatch batch, boolean onlyTargets) {
     List<MicroBatch> all = new ArrayList<>();
-    for (Example example : Example.of(config, batch, onlyTargets)) {
+    for (Example example : Example.of(sizes.model(), batch, onlyTargets)) {
       while (all.isEmpty() || !all.get(all.size() - 1).add(example)) {
-        all.add(new MicroBatch(MemoryNeed.microBatchRows(config), config.causal()));
+        all.add(new MicroBatch(sizes, sizes.sharesBeginnings()));
       }
     }
     return all;
@@ -50,7 +45,9 @@ final class MicroBatch {
     int common = shares && rows > 0 ? example.sharedWith(examples.get(0)) : 0;
     int from = common < WORTH_SHARING ? 0 : common;
     int end = example.tokens().length;
-    if (rows > 0 && (rows + end - from > mostRows || shared + from > MOST_SHARED * mostRows)) {
+    if (rows > 0
+        && !sizes.holds(
+            examples.size() + 1, Math.max(longest, end), rows + end - from, shared + from)) {
       return false;
     }
     sequences.add(
@@ -64,6 +61,7 @@ final class MicroBatch {
     examples.add(example);
     rows += end - from;
     shared += from;
+    longest = Math.max(longest, end);
     return true;
   }
 

@@ -1,18 +1,20 @@
 package io.tributary.training.finetune;
 
-import java.util.List;
+import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.Tensor;
 
 /**
  * What stands between the two linear layers of a {@link Sublayer}: attention, or an activation
  * function.
  */
-sealed interface Mixer permits Attention, Activation {
-  /** Writes y. It may change x, which must then stay as it is. */
-  void forward(List<Sequence> sequences, Matrix x, Matrix y);
+sealed interface Mixer permits SelfAttention, FeedForwardActivation {
+  /** Writes the output. It may change the input, which must then stay as it is. */
+  void forward(AttentionOps attention, Tensor input, Tensor output);
 
   /**
-   * Writes the gradient of x. An activation function writes y again, which is cheaper than keeping
-   * it.
+   * Writes the input's gradient. An activation function writes its output again, which is cheaper
+   * than keeping it.
    */
-  void backward(List<Sequence> sequences, Matrix x, Matrix y, Matrix byY, Matrix byX);
+  void backward(
+      AttentionOps attention, Tensor input, Tensor output, Tensor gradOutput, Tensor gradInput);
 }

@@ -3,6 +3,8 @@ package io.tributary.training.finetune;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.Tensor;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.Workspace.Owner;
 import java.util.ArrayList;
@@ -14,23 +16,26 @@ import java.util.function.Consumer;
 /**
  * The gradients of short records for DP-SGD, each by itself but from one pass through the base.
  *
- * <p>A record's gradient has the same bits whoever else is there: shared products are {@link
- * RowwiseProducts}, everything else sees one row or one record, and whether a record is packed
+ * <p>A record's gradient has the same bits whoever else is there: shared matmuls are computed with
+ * independent rows, everything else sees one row or one record, and whether a record is packed
  * follows from that record alone.
  */
 public final class PackedRecords {
   /** A longer record is as fast alone. Its logits always fit into one slice. */
-  private static final int MOST_TOKENS = MemoryNeed.ROW_STEP;
+  private static final int MOST_TOKENS = StepSizes.ROW_STEP;
 
   private static final int MOST_VALUES = 1 << 24;
   private final Workspace space;
   private final Backbone backbone;
   private final Head head;
   private final float[] parameters;
+  private final KeptActivations kept;
   private final List<float[]> gradients = new ArrayList<>();
   private MicroBatch waiting;
 
-  PackedRecords(Workspace space, Backbone backbone, Head head, float[] parameters) {
+  PackedRecords(
+      Workspace space, Backbone backbone, Head head, float[] parameters, KeptActivations kept) {
+    this.kept = kept;
     this.space = space;
     this.backbone = backbone;
     this.head = head;
@@ -39,8 +44,9 @@ public final class PackedRecords {
   }
 
   /** Only linear layers know the owners of their rows. */
-  static boolean serve(TransformerConfig config) {
-    return Processor.usesKernels()
+  static boolean serve(Workspace space) {
+    TransformerConfig config = space.config;
+    return space.backend.recordPacking().isPresent()
         && config.tuning().kind() == TuningRules.Kind.LORA
         && config.layout().tensors().stream()
             .noneMatch(tensor -> tensor.name().endsWith(ModelTensors.gain("")));
@@ -64,7 +70,7 @@ public final class PackedRecords {
     }
     backbone.prepare(example.types());
     if ((waiting.examples.size() + 1L) * parameters.length > MOST_VALUES
-        || waiting.slots().length + example.slots().length > MemoryNeed.logitRows(space.config)) {
+        || waiting.slots().length + example.slots().length > space.sizes.logitRows()) {
       flush(each);
     }
     while (!waiting.add(example)) {
@@ -80,23 +86,19 @@ public final class PackedRecords {
     if (micro.examples.isEmpty()) {
       return;
     }
-    Products library = space.products;
-    space.products = new RowwiseProducts(library);
     try {
-      compute(micro);
+      space.backend.recordPacking().orElseThrow().withIndependentRows(() -> compute(micro));
     } finally {
-      space.products = library;
       space.owners = List.of();
-      space.release();
+      space.parameters.release();
     }
     gradients.subList(0, micro.examples.size()).forEach(each);
   }
 
   private void compute(MicroBatch micro) {
-    space.load(parameters);
-    space.training = true;
-    Matrix vectors = backbone.forward(micro.sequences, micro.askedRows());
-    Matrix logits = head.forward(vectors);
+    space.load(parameters, kept);
+    Tensor vectors = backbone.forward(micro.sequences, micro.askedRows());
+    Tensor logits = head.forward(vectors);
     List<Owner> ofAnswers = new ArrayList<>();
     List<Owner> ofTokens = new ArrayList<>();
     int answers = 0;
@@ -105,8 +107,7 @@ public final class PackedRecords {
       float[] gradient = cleared(sequence.index());
       int count = example.slots().length;
       double unusedLoss =
-          Losses.sumAndGradient(
-              space.config.head(),
+          head.loss(
               logits.rows(answers, count),
               example.batch(),
               example.slots(),
@@ -115,10 +116,10 @@ public final class PackedRecords {
       ofTokens.add(new Owner(sequence.firstRow(), sequence.tokens().length, gradient));
       answers += count;
     }
-    Matrix byVectors = space.scratch("by-vectors", vectors.rows, vectors.columns);
+    Tensor gradVectors = space.scratch("grad-vectors", vectors.rows(), vectors.columns());
     space.owners = ofAnswers;
-    head.backward(logits, byVectors);
-    backbone.backward(micro.sequences, byVectors, ofTokens);
+    head.backward(logits, gradVectors);
+    backbone.backward(micro.sequences, gradVectors, ofTokens);
   }
 
   private float[] cleared(int index) {
@@ -130,6 +131,6 @@ public final class PackedRecords {
   }
 
   private MicroBatch empty() {
-    return new MicroBatch(MemoryNeed.microBatchRows(space.config), false);
+    return new MicroBatch(space.sizes, false);
   }
 }

@@ -2,33 +2,40 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
+import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.Tensor;
 import java.util.List;
 
 /**
- * Half of a transformer's block: x + f(norm(x)), or as in BERT norm(x + f(x)), where f is a {@link
- * Mixer} between two linear layers.
+ * Half of a transformer's block on (N, d): x + f(norm(x)), or as in BERT norm(x + f(x)), where f is
+ * a {@link Mixer} between two linear layers.
  */
 final class Sublayer {
   private final Workspace space;
+  private final Backend backend;
   private final int layer;
   private final String role;
+  private final boolean preNorm;
   private final Norm norm;
   private final Linear first;
   private final Mixer mixer;
   private final Linear second;
   private final int mixedWidth;
 
-  private Matrix wide;
-  private Matrix mixed;
+  private Tensor projected; // (N, first.outputs)
+  private Tensor mixed; // (N, mixedWidth)
   private int[] kept;
 
   Sublayer(Workspace space, int layer, Mixer mixer) {
     BlockTensors names = ModelTensors.layer(layer);
-    boolean attends = mixer instanceof Attention;
+    boolean attends = mixer instanceof SelfAttention;
     this.space = space;
+    this.backend = space.backend;
     this.layer = layer;
     this.mixer = mixer;
     this.role = attends ? "attention" : "feedforward";
+    this.preNorm = space.config.norm().before();
     this.norm = new Norm(space, layer, attends ? names.attentionNorm() : names.feedForwardNorm());
     this.first = new Linear(space, attends ? names.attentionInput() : names.feedForwardInput());
     this.second = new Linear(space, attends ? names.attentionOutput() : names.feedForwardOutput());
@@ -38,75 +45,77 @@ final class Sublayer {
   /**
    * In place where the norm comes first.
    *
-   * @param rows those of the result that are needed, or null for all
+   * @param rows those of the output that are needed, or null for all
    */
-  Matrix forward(List<Sequence> sequences, Matrix x, int[] rows) {
-    boolean before = space.config.norm().before();
+  Tensor forward(AttentionOps attention, Tensor x, int[] rows) {
     kept = rows;
-    wide =
+    projected =
         first.forward(
-            before ? norm.forward(x) : x,
+            preNorm ? norm.forward(x) : x,
             false,
-            space.saved(layer, role + ".wide", x.rows, first.outputs));
+            space.saved(layer, role + ".projected", x.rows(), first.outputs));
     mixed =
         space.saved(
-            mixer instanceof Attention && second.needsInput() ? layer : 0,
+            mixer instanceof SelfAttention && second.needsInput() ? layer : 0,
             role + ".mixed",
-            x.rows,
+            x.rows(),
             mixedWidth);
-    mixer.forward(sequences, wide, mixed);
-    Matrix input = kept == null ? mixed : gather(mixed, "kept.mixed");
-    Matrix sum =
-        kept != null
-            ? gather(x, "kept.sum")
-            : before ? x : space.scratch("sum", x.rows, x.columns).assign(x);
-    second.forward(input, true, sum);
-    return before ? sum : norm.forward(sum);
+    mixer.forward(attention, projected, mixed);
+    Tensor sum = kept != null ? gather(x, "kept.sum") : preNorm ? x : copy(x);
+    second.forward(kept == null ? mixed : gather(mixed, "kept.mixed"), true, sum);
+    return preNorm ? sum : norm.forward(sum);
   }
 
   /**
-   * Turns the gradient of the result into that of x, if that is needed.
+   * Turns the output's gradient into that of x, if that is needed.
    *
    * @param owners of all rows of the micro-batch
    */
-  Matrix backward(
-      List<Sequence> sequences, Matrix byResult, List<Workspace.Owner> owners, boolean needed) {
-    boolean before = space.config.norm().before();
-    Matrix gradient = before ? byResult : norm.backward(byResult);
-    Matrix byMixed =
+  Tensor backward(
+      AttentionOps attention, Tensor gradOutput, List<Workspace.Owner> owners, boolean needed) {
+    Tensor gradient = preNorm ? gradOutput : norm.backward(gradOutput);
+    Tensor gradMixed =
         second.inputGradient(
-            gradient, false, space.scratch(role + ".by-mixed", gradient.rows, mixedWidth));
-    Matrix byWide = space.scratch(role + ".by-wide", wide.rows, first.outputs);
+            gradient, false, space.scratch(role + ".grad-mixed", gradient.rows(), mixedWidth));
+    Tensor gradProjected = space.scratch(role + ".grad-projected", projected.rows(), first.outputs);
     mixer.backward(
-        sequences, wide, mixed, kept == null ? byMixed : scatter(byMixed, "all.by-mixed"), byWide);
-    second.addGradients(gradient);
+        attention,
+        projected,
+        mixed,
+        kept == null ? gradMixed : scatter(gradMixed, "all.grad-mixed"),
+        gradProjected);
+    second.addWeightGradients(gradient);
     if (kept != null) {
-      gradient = scatter(gradient, "all.by-sum");
+      gradient = scatter(gradient, "all.grad-sum");
       space.owners = owners;
     }
-    if (before && needed) {
-      gradient.add(
-          norm.backward(
-              first.backward(byWide, false, space.scratch("sum", wide.rows, gradient.columns))));
+    if (preNorm && needed) {
+      Tensor gradNormed = space.scratch("sum", projected.rows(), gradient.columns());
+      backend.add(norm.backward(first.backward(gradProjected, false, gradNormed)), gradient);
     } else {
-      first.backward(byWide, true, needed ? gradient : null);
+      first.backward(gradProjected, true, needed ? gradient : null);
     }
     return gradient;
   }
 
-  private Matrix gather(Matrix all, String name) {
-    Matrix some = space.scratch(name, kept.length, all.columns);
-    for (int i = 0; i < kept.length; i++) {
-      some.put(i, all.row(kept[i]));
-    }
+  private Tensor copy(Tensor x) {
+    Tensor copy = space.scratch("sum", x.rows(), x.columns());
+    backend.copy(x, copy);
+    return copy;
+  }
+
+  /** From N rows to the A that are kept. */
+  private Tensor gather(Tensor all, String name) {
+    Tensor some = space.scratch(name, kept.length, all.columns());
+    backend.gatherRows(all, kept, false, some);
     return some;
   }
 
-  private Matrix scatter(Matrix some, String name) {
-    Matrix all = space.scratch(name, wide.rows, some.columns).clear();
-    for (int i = 0; i < kept.length; i++) {
-      all.put(kept[i], some.row(i));
-    }
+  /** From A rows to all N; the others are zero. */
+  private Tensor scatter(Tensor some, String name) {
+    Tensor all = space.scratch(name, projected.rows(), some.columns());
+    backend.clear(all);
+    backend.scatterAddRows(some, kept, all);
     return all;
   }
 }

@@ -2,8 +2,11 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.FrozenAdapters;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.Parameters;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.Weight;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,56 +17,37 @@ import java.util.Map;
  * micro-batch.
  */
 final class Workspace implements AutoCloseable {
-  /**
-   * One tensor of the model.
-   *
-   * @param gradient null unless it is trained
-   * @param turned whether it lies (out, in), as most checkpoints have it
-   */
-  record Weight(Matrix value, Matrix gradient, boolean turned) {}
-
-  final TransformerConfig config;
-  Products products;
-
   /** Rows whose gradient goes to a vector of their own. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Owner(int firstRow, int rows, float[] gradient) {}
 
+  final TransformerConfig config;
+  final Backend backend;
+  final Parameters parameters;
+  final StepSizes sizes;
+
   /** Of the rows in the backward pass; empty where all add to one gradient. */
   List<Owner> owners = List.of();
 
-  /** Whether a backward pass follows, so that each layer must keep its activations. */
-  boolean training;
+  /** By the next forward pass. */
+  KeptActivations kept = KeptActivations.NONE;
 
-  private final Layout trained;
-  private final FrozenWeights frozen;
   private final Map<String, Weight> weights = new HashMap<>();
-  private final Map<String, Matrix> activations = new HashMap<>();
-  private final List<Matrix> owned = new ArrayList<>();
-  private final Storage.Borrowed parameters = new Storage.Borrowed();
-  private final Storage.Borrowed gradient = new Storage.Borrowed();
-  private final boolean inPlace;
+  private final List<Tensor> constants = new ArrayList<>();
+  private FrozenWeights frozen;
   private boolean closed;
 
-  /**
-   * Takes over the products.
-   *
-   * @param inPlace whether parameters are read where the caller has them; else they are copied
-   *     once, and there is no gradient
-   */
-  Workspace(TransformerConfig config, Products products, boolean inPlace) {
+  /** Takes over the back end, and loads the base unless another engine has. */
+  Workspace(TransformerConfig config, Backend backend) {
     this.config = config;
-    this.products = products;
-    this.inPlace = inPlace;
-    this.trained = config.layout();
-    this.frozen = FrozenWeights.of(config);
+    this.backend = backend;
+    this.parameters = backend.parameters();
+    this.sizes = new StepSizes(config, backend.kind());
     try {
-      for (TensorSpec tensor : trained.tensors()) {
-        weights.put(
-            tensor.name(),
-            inPlace
-                ? new Weight(current(tensor), Matrix.within(gradient, tensor), false)
-                : new Weight(own(tensor), null, false));
+      frozen = FrozenWeights.of(config, backend);
+      for (TensorSpec tensor : config.layout().tensors()) {
+        Tensor base = config.isInBase(tensor.name()) ? frozen.get(tensor).value() : null;
+        weights.put(tensor.name(), parameters.declare(tensor, base));
       }
       for (TensorSpec tensor : config.wholeLayout().tensors()) {
         if (!tensor.trainable()) {
@@ -77,27 +61,20 @@ final class Workspace implements AutoCloseable {
   }
 
   private Weight fixed(TensorSpec tensor) {
-    if (FrozenAdapters.includes(tensor)) {
-      Matrix down = own(tensor);
-      down.putAll(FrozenAdapters.values(tensor));
-      return new Weight(down, null, false);
+    if (!FrozenAdapters.includes(tensor)) {
+      return frozen.get(tensor);
     }
-    Weight weight = frozen.get(tensor);
-    products.frozen(weight.value());
-    return weight;
+    Tensor loraA =
+        constant(tensor.shape().get(0), tensor.shape().get(1), FrozenAdapters.values(tensor));
+    return new Weight(loraA, null, false);
   }
 
-  private Matrix own(TensorSpec tensor) {
-    Matrix matrix = Matrix.allocate(tensor);
-    owned.add(matrix);
-    return matrix;
-  }
-
-  /** A trained tensor's values, which are added to the base's where it has the tensor. */
-  private Matrix current(TensorSpec tensor) {
-    return config.isInBase(tensor.name())
-        ? frozen.get(tensor).value().changedBy(parameters, tensor)
-        : Matrix.within(parameters, tensor);
+  /** A tensor with these values, which lives as long as the engine. */
+  Tensor constant(int rows, int columns, float[] values) {
+    Tensor tensor = backend.allocate(rows, columns, false);
+    constants.add(tensor);
+    backend.write(values, tensor);
+    return tensor;
   }
 
   /** Null if the model has no such tensor. */
@@ -105,58 +82,28 @@ final class Workspace implements AutoCloseable {
     return weights.get(name);
   }
 
-  /** Takes the trained values. */
-  void load(float[] values) {
+  /** Takes the trained values, and says what the passes with them keep. */
+  void load(float[] values, KeptActivations kept) {
     requireOpen();
-    parameters.values = values;
-    if (!inPlace) {
-      trained
-          .tensors()
-          .forEach(tensor -> weights.get(tensor.name()).value().assign(current(tensor)));
-    }
-  }
-
-  /** From now on the weights' gradients are added to this vector. */
-  void addTo(float[] vector) {
-    gradient.values = vector;
-  }
-
-  /** Lets go of the caller's vectors, which may be as large as the base. */
-  void release() {
-    parameters.values = null;
-    gradient.values = null;
+    this.kept = kept;
+    parameters.load(values);
   }
 
   /**
-   * An activation that the backward pass reads. Without one, all layers take turns on the first
-   * one's.
+   * An activation that the backward pass reads. Unless all are kept, the layers take turns on the
+   * first one's memory.
    */
-  Matrix saved(int layer, String name, int rows, int columns) {
-    return scratch(name + (training ? layer : 0), rows, columns);
+  Tensor saved(int layer, String name, int rows, int columns) {
+    return scratch(name + (kept == KeptActivations.ALL ? layer : 0), rows, columns);
   }
 
-  /**
-   * A matrix that is valid until its name is asked for again. It grows in steps, so that lengths
-   * which creep up do not fragment the memory. All rows are aligned alike, so a library computes a
-   * sequence alike wherever it lies.
-   */
-  Matrix scratch(String name, int rows, int columns) {
+  /** A tensor that is valid until its name is asked for again. */
+  Tensor scratch(String name, int rows, int columns) {
     requireOpen();
-    Matrix known = activations.get(name);
-    if (known == null || known.rows < rows || known.columns < columns) {
-      if (known != null) {
-        activations.remove(name).free();
-      }
-      known =
-          Matrix.allocate(
-              (rows + MemoryNeed.ROW_STEP - 1) / MemoryNeed.ROW_STEP * MemoryNeed.ROW_STEP,
-              Vectors.padded(columns));
-      activations.put(name, known);
-    }
-    return known.rows(0, rows).columns(0, columns);
+    return backend.scratch(name, rows, columns);
   }
 
-  private void requireOpen() {
+  void requireOpen() {
     if (closed) {
       throw new IllegalStateException("the engine is closed");
     }
@@ -168,9 +115,10 @@ final class Workspace implements AutoCloseable {
       return;
     }
     closed = true;
-    activations.values().forEach(Matrix::free);
-    owned.forEach(Matrix::free);
-    products.close();
-    frozen.close();
+    constants.forEach(Tensor::free);
+    backend.close();
+    if (frozen != null) {
+      frozen.close();
+    }
   }
 }

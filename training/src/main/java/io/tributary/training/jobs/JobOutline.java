@@ -1,5 +1,6 @@
 package io.tributary.training.jobs;
 
+import io.tributary.training.backend.BackendKind;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
@@ -129,7 +130,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
 
   /** What training takes on an engine of this machine. */
   public MemoryNeed toTrain(Engine engine) {
-    return onLargestGpu(MemoryNeed.of(model, types, engine));
+    return MemoryNeed.of(model, types, engine, gpuBytes(engine));
   }
 
   /** What training takes on the engine of commands and simulations. */
@@ -139,7 +140,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
 
   /** What predicting takes there. */
   public MemoryNeed toAnswer() {
-    return locally(engine -> onLargestGpu(MemoryNeed.toAnswer(model, types, engine)));
+    return locally(engine -> MemoryNeed.toAnswer(model, types, engine).onGpuOf(gpuBytes(engine)));
   }
 
   /**
@@ -148,7 +149,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
    */
   private MemoryNeed locally(Function<Engine, MemoryNeed> need) {
     if (!LocalTorch.computes(model)) {
-      return need.apply(Engine.DL4J);
+      return need.apply(Engine.of(BackendKind.ofProcess()));
     }
     MemoryNeed onCpu = need.apply(Engine.PYTORCH_CPU);
     if (Gpus.INSTALLED.isEmpty()) {
@@ -158,18 +159,17 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
     return onGpu.objection().isPresent() && onCpu.objection().isEmpty() ? onCpu : onGpu;
   }
 
-  /** A GPU whose memory is not known bounds nothing. */
-  private static MemoryNeed onLargestGpu(MemoryNeed need) {
-    return need.engine() != Engine.PYTORCH_GPU
-        ? need
-        : need.onGpuOf(
-            Gpus.INSTALLED.stream()
-                .mapToLong(card -> card.memoryBytes() > 0 ? card.memoryBytes() : Long.MAX_VALUE)
-                .max()
-                .orElse(Long.MAX_VALUE));
+  /** Of the largest GPU. One whose memory is not known bounds nothing. */
+  private static long gpuBytes(Engine engine) {
+    return !engine.onGpu()
+        ? Long.MAX_VALUE
+        : Gpus.INSTALLED.stream()
+            .mapToLong(card -> card.memoryBytes() > 0 ? card.memoryBytes() : Long.MAX_VALUE)
+            .max()
+            .orElse(Long.MAX_VALUE);
   }
 
-  /** Asked once, and only for PyTorch: nvidia-smi takes its time. */
+  /** Asked once, and only for an engine on a GPU: nvidia-smi takes its time. */
   private static final class Gpus {
     static final List<GpuCard> INSTALLED = GpuCard.installed();
   }

@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.training.pretrained.StoredTypes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -11,6 +12,11 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.cpu.CpuBackend;
+import io.tributary.training.backend.cpu.CpuBackends;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.LanguageModelEngine;
@@ -100,6 +106,11 @@ class FineTuningEngineTest {
     return gradient;
   }
 
+  private static double norm(float[] values) {
+    return Math.sqrt(
+        IntStream.range(0, values.length).mapToDouble(i -> Math.pow(values[i], 2)).sum());
+  }
+
   private static void assertClose(float[] found, float[] expected, double bound) {
     assertThat(found.length).isEqualTo(expected.length);
     assertThat(
@@ -175,7 +186,7 @@ class FineTuningEngineTest {
   }
 
   @Test
-  void severalThreadsAndThePathForGpusAgreeWithOneThread() {
+  void severalThreadsAgreeWithOneThread() {
     for (TransformerConfig config :
         List.of(
             model("llama", "{kind: lora}", ""),
@@ -183,10 +194,8 @@ class FineTuningEngineTest {
             model("bert", "{kind: lora}", CLASSES))) {
       float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
       TokenBatch batch = batch(config, 150, 106, 1);
-      try (FineTuningEngine blas = new FineTuningEngine(config);
-          FineTuningEngine device = new FineTuningEngine(config, new DeviceProducts())) {
+      try (FineTuningEngine blas = new FineTuningEngine(config)) {
         float[] expected = gradient(blas, weights, batch);
-        assertClose(gradient(device, weights, batch), expected, 1e-4);
         ComputeThreads.use(3);
         assertClose(gradient(blas, weights, batch), expected, 1e-4);
       } finally {
@@ -246,18 +255,19 @@ class FineTuningEngineTest {
 
   @Test
   void theDefaultPathAndBfloat16AgreeWithOpenBlas() {
-    assumeFalse(Processor.builtForCuda());
+    assumeFalse(BackendKind.builtForCuda());
     for (TransformerConfig config : allKinds()) {
       float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
       TokenBatch batch = batch(config, 70, 1, 9);
-      try (FineTuningEngine plain = new FineTuningEngine(config, new BlasProducts(Blas.OPEN_BLAS));
+      try (FineTuningEngine plain =
+              new FineTuningEngine(config, CpuBackends.withOpenBlas(config), KeptActivations.ALL);
           FineTuningEngine tuned = new FineTuningEngine(config);
-          FineTuningEngine rounding = new FineTuningEngine(config, Precision.BFLOAT16)) {
+          FineTuningEngine rounding =
+              new FineTuningEngine(config, BackendKind.CPU, Precision.BFLOAT16)) {
         float[] expected = gradient(tuned, weights, batch);
         assertClose(gradient(plain, weights, batch), expected, 1e-4);
         float[] rounded = gradient(rounding, weights, batch);
-        assertClose(
-            rounded, expected, 0.02 * Math.sqrt(Vectors.dot(expected, expected, expected.length)));
+        assertClose(rounded, expected, 0.02 * norm(expected));
         assertThat(rounded).isNotEqualTo(expected).isEqualTo(gradient(rounding, weights, batch));
       }
     }
@@ -284,13 +294,15 @@ class FineTuningEngineTest {
       float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
       int[] lengths = {30, 90, 11, 20};
       TokenBatch batch = prompted(config, lengths);
-      assertThat(MicroBatch.of(config, batch, true).get(0).sequences)
+      assertThat(
+              MicroBatch.of(new StepSizes(config, BackendKind.CPU), batch, true).get(0).sequences)
           .extracting(Sequence::firstPosition)
           .containsExactly(0, 12, 6, 12);
       try (FineTuningEngine engine = new FineTuningEngine(config)) {
         float[] mean = new float[weights.length];
         for (int length : lengths) {
-          Vectors.addScaled(mean, 0.25f, gradient(engine, weights, prompted(config, length)));
+          float[] alone = gradient(engine, weights, prompted(config, length));
+          IntStream.range(0, mean.length).forEach(i -> mean[i] += 0.25f * alone[i]);
         }
         assertClose(gradient(engine, weights, batch), mean, 1e-5);
       }
@@ -313,7 +325,7 @@ class FineTuningEngineTest {
 
   @Test
   void aPackedRecordsGradientHasTheSameBitsWhoeverElseIsThere() {
-    assumeTrue(Processor.usesKernels());
+    assumeTrue(Simd.available());
     int[] lengths = {1, 64, 7, 63, 62, 2, 61, 60, 59, 58, 57, 56, 5};
     for (TransformerConfig config :
         List.of(
@@ -340,11 +352,14 @@ class FineTuningEngineTest {
     }
   }
 
+  private static Workspace workspace(TransformerConfig config) {
+    return new Workspace(config, CpuBackend.forGeneration(config));
+  }
+
   @Test
   void jobsOnOneBaseShareItsWeights() {
-    try (Workspace one = new Workspace(model("gpt2", "{kind: lora}", ""), Products.open(), false);
-        Workspace other =
-            new Workspace(model("gpt2", "{kind: bias-only}", CLASSES), Products.open(), false)) {
+    try (Workspace one = workspace(model("gpt2", "{kind: lora}", ""));
+        Workspace other = workspace(model("gpt2", "{kind: bias-only}", CLASSES))) {
       assertThat(one.weight(ModelTensors.TOKEN_EMBEDDING).value())
           .isNotNull()
           .isSameAs(other.weight(ModelTensors.TOKEN_EMBEDDING).value());
@@ -361,10 +376,10 @@ class FineTuningEngineTest {
   @Test
   void theEstimateCoversTheMemoryThatALargeBatchTakes() {
     for (TransformerConfig config : allKinds()) {
-      MemoryNeed need = MemoryNeed.of(config);
-      Products products = Products.open();
+      MemoryNeed need = MemoryNeed.of(config, StoredTypes.of(config), MemoryNeed.Engine.DL4J, 0);
+      Backend backend = CpuBackend.forTraining(config, Precision.FLOAT32);
       long before = Pointer.totalBytes();
-      try (FineTuningEngine engine = new FineTuningEngine(config, products)) {
+      try (FineTuningEngine engine = new FineTuningEngine(config, backend, KeptActivations.ALL)) {
         assertThat(
                 gradient(
                     engine,

@@ -6,6 +6,8 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.Json;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -39,11 +41,13 @@ final class OracleCase {
   record Text(String text, List<Integer> ids, List<Integer> types, List<Integer> asked) {}
 
   private final JobSpec job;
+  private final BackendKind backend;
   private final TransformerConfig config;
   private final float[] weights;
   private final float[] gradient;
 
-  OracleCase(JobSpec job) {
+  OracleCase(JobSpec job, BackendKind backend) {
+    this.backend = backend;
     this.job = job;
     this.config = (TransformerConfig) job.modelConfig();
     this.weights = InitialWeights.create(config.layout(), 1);
@@ -73,7 +77,7 @@ final class OracleCase {
 
   private Map<String, Object> answers(Path out) {
     try (TextTokenizer words = BaseTokenizers.open(config, out);
-        FineTuningEngine engine = new FineTuningEngine(config)) {
+        FineTuningEngine engine = new FineTuningEngine(config, backend, Precision.FLOAT32)) {
       List<Text> texts = List.of(text(words, 0), text(words, 1));
       TokenBatch batch = TokenBatch.of(config, texts.size());
       for (int s = 0; s < texts.size(); s++) {

@@ -3,6 +3,7 @@ package io.tributary.training.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tributary.training.backend.BackendKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The contract of every family and head: tokens, logits, gradients and exports are those of
- * transformers and PEFT.
+ * transformers and PEFT, on both back ends.
  */
 @Tag("slow")
 class TransformersOracleTest {
@@ -29,6 +30,7 @@ class TransformersOracleTest {
 
   @TempDir Path directory;
   private final List<Path> cases = new ArrayList<>();
+  private BackendKind backend = BackendKind.CPU; // of the cases that are added next
 
   @BeforeEach
   void requirePython() {
@@ -48,6 +50,14 @@ class TransformersOracleTest {
         "cross-encoder/ms-marco-MiniLM-L6-v2");
     add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2", "FacebookAI/xlm-roberta-base");
     add("lora", MASKED, "FacebookAI/roberta-base");
+    backend = BackendKind.ND4J;
+    add(
+        "lora",
+        "",
+        "HuggingFaceTB/SmolLM2-135M-Instruct",
+        "distilbert/distilgpt2",
+        "cross-encoder/ms-marco-MiniLM-L6-v2");
+    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     assertAllHold();
   }
 
@@ -62,6 +72,10 @@ class TransformersOracleTest {
     add("full", "", "qwen2", "qwen3");
     add("full", MASKED, "roberta");
     add("full", CLASSES, "bert", "distilbert");
+    backend = BackendKind.ND4J;
+    add("lora", "", "llama3", "qwen2", "qwen3-tagger", "roberta-vocabulary");
+    add("full", "", "qwen3");
+    add("full", MASKED, "distilbert");
     assertAllHold();
   }
 
@@ -71,7 +85,7 @@ class TransformersOracleTest {
           "{name: a, rounds: 1, model: {from: '%s', context-length: 320, tuning: {kind: %s}}%s}"
               .formatted(model.contains("/") ? model : directory.resolve(model), tuning, keys);
       Path out = directory.resolve(cases.size() + "-" + model.replace('/', '-'));
-      new OracleCase(JobFiles.fromYaml(yaml, directory, model)).write(out);
+      new OracleCase(JobFiles.fromYaml(yaml, directory, model), backend).write(out);
       cases.add(out);
     }
   }

@@ -1,0 +1,39 @@
+package io.tributary.client.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.client.process.LoraTrial.Step;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.tensor.Layout;
+import io.tributary.common.tensor.TensorSpec;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+
+/** {@code DoctorCommandTest} runs the trial itself. These steps stand for a GPU that errs. */
+class LoraTrialTest {
+  private final Layout layout = new TransformerConfig(8, 4, 1, 1, 4, 4).layout();
+
+  private Step step(double loss, double tokensPerSecond) {
+    float[] gradient = new float[layout.parameterCount()];
+    Arrays.fill(gradient, 1);
+    return new Step(loss, gradient, tokensPerSecond);
+  }
+
+  @Test
+  void stepsThatAgreeAreReportedWithBothSpeeds() {
+    assertThat(LoraTrial.verdict(layout, step(2.002, 50_000), step(2, 700)))
+        .contains("within 1.0e-03", "50,000 tokens/s on nd4j", "700 on cpu");
+  }
+
+  @Test
+  void aWrongLossOrOneWrongTensorFailsByName() {
+    assertThatThrownBy(() -> LoraTrial.verdict(layout, step(Double.NaN, 1), step(2, 1)))
+        .hasMessageContaining("computes wrongly: the loss");
+    Step wrong = step(2, 1);
+    TensorSpec last = layout.tensors().get(layout.tensors().size() - 1);
+    wrong.gradient()[(int) last.offset()] = 0;
+    assertThatThrownBy(() -> LoraTrial.verdict(layout, wrong, step(2, 1)))
+        .hasMessageContaining("the gradient of " + last.name());
+  }
+}

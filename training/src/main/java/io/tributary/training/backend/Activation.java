@@ -1,0 +1,15 @@
+package io.tributary.training.backend;
+
+/** The activation functions of the model families. */
+public enum Activation {
+  /**
+   * SiLU(gate) · up. Its input is twice as wide as its output, and has the gate's columns first.
+   */
+  SWIGLU,
+  /** The exact GELU. */
+  GELU_ERF,
+  /** GELU's approximation by tanh. */
+  GELU_TANH,
+  TANH,
+  RELU
+}

@@ -1,0 +1,37 @@
+package io.tributary.training.backend;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tokens of one text in a micro-batch.
+ *
+ * @param index its place among the texts or examples
+ * @param types the token type of each token
+ * @param firstRow where it begins among the packed rows
+ * @param firstPosition of its first token here: how many {@code cache} holds; without one, how many
+ *     of the micro-batch's first rows are its beginning too
+ * @param cache keys and values of a text that is generated; else null
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record Sequence(
+    int index,
+    int[] tokens,
+    int[] types,
+    int firstRow,
+    int firstPosition,
+    @Nullable KeyValueCache cache) {
+  /** A single text: all its tokens are of type 0. */
+  public Sequence(int index, int[] tokens, int firstRow, int firstPosition, KeyValueCache cache) {
+    this(index, tokens, new int[tokens.length], firstRow, firstPosition, cache);
+  }
+
+  /** How many rows the sequences of a micro-batch have together. */
+  public static int rows(List<Sequence> sequences) {
+    return sequences.get(sequences.size() - 1).lastRow() + 1;
+  }
+
+  public int lastRow() {
+    return firstRow + tokens.length - 1;
+  }
+}

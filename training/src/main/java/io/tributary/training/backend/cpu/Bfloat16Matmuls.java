@@ -1,0 +1,99 @@
+package io.tributary.training.backend.cpu;
+
+import io.tributary.training.backend.Transpose;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Mixed precision: both factors of a product with a layer's matrix are rounded to bfloat16, and the
+ * sums are float32. Adapters, attention and all else stay float32.
+ */
+final class Bfloat16Matmuls implements Matmuls {
+  private static final int BLOCK = 1_536;
+
+  /** Tokens are padded to a multiple of this, because oneDNN writes code for each shape. */
+  private static final int STEP = 16;
+
+  private static final Staging FIRST = new Staging(true);
+  private static final Staging SECOND = new Staging(true);
+  private static final Staging RESULT = new Staging(false);
+  private final Matmuls plain;
+  private final BiConsumer<Term, Matrix> rounded;
+
+  /**
+   * Leaves all but the layers' matrices to the plain matmuls.
+   *
+   * @param rounded writes the product of two bfloat16 matrices, on the calling thread
+   */
+  Bfloat16Matmuls(Matmuls plain, BiConsumer<Term, Matrix> rounded) {
+    this.plain = plain;
+    this.rounded = rounded;
+  }
+
+  /**
+   * The same rounding without the instructions: a product of two bfloat16 values is exact in
+   * float32.
+   */
+  static Matmuls emulated(Matmuls plain) {
+    return new Bfloat16Matmuls(
+        plain, (term, c) -> plain.small(term.a(), term.b(), term.transpose(), 1, false, c));
+  }
+
+  @Override
+  public void layer(List<Term> terms, @Nullable Matrix start, Matrix c) {
+    plain.layer(terms.subList(1, terms.size()), start, c);
+    boolean accumulate = start != null || terms.size() > 1;
+    terms
+        .get(0)
+        .split(
+            c,
+            (term, part) ->
+                part.inBlocks(
+                    BLOCK,
+                    BLOCK,
+                    (row, column, block) ->
+                        multiply(
+                            term.rows(row, block.rows).columns(column, block.columns),
+                            accumulate,
+                            block)));
+  }
+
+  private void multiply(Term term, boolean accumulate, Matrix c) {
+    boolean overTokens = term.transpose() == Transpose.FIRST;
+    for (int first = 0; first < term.inner(); first += BLOCK) {
+      Term part = term.part(first, Math.min(BLOCK, term.inner() - first));
+      Matrix a = padded(part.a(), FIRST);
+      Matrix b =
+          overTokens
+              ? padded(part.b(), SECOND)
+              : part.b().isBfloat16() ? part.b() : SECOND.copy(part.b());
+      Matrix product = RESULT.take(overTokens ? c.rows : a.rows, c.columns);
+      rounded.accept(new Term(a, b, term.transpose(), 1), product);
+      if (accumulate || first > 0) {
+        c.add(product.rows(0, c.rows));
+      } else {
+        c.assign(product);
+      }
+    }
+  }
+
+  private static Matrix padded(Matrix tokens, Staging staging) {
+    Matrix copy = staging.take((tokens.rows + STEP - 1) / STEP * STEP, tokens.columns);
+    copy.rows(0, tokens.rows).assign(tokens);
+    copy.rows(tokens.rows, copy.rows - tokens.rows).clear();
+    return copy;
+  }
+
+  @Override
+  public void large(
+      Matrix a, Matrix b, Transpose transpose, float scale, boolean accumulate, Matrix c) {
+    plain.large(a, b, transpose, scale, accumulate, c);
+  }
+
+  @Override
+  public void small(
+      Matrix a, Matrix b, Transpose transpose, float scale, boolean accumulate, Matrix c) {
+    plain.small(a, b, transpose, scale, accumulate, c);
+  }
+}

@@ -1,0 +1,137 @@
+package io.tributary.training.backend.cpu;
+
+import io.tributary.training.backend.Activation;
+import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.engine.GeluTable;
+import org.jspecify.annotations.Nullable;
+
+/** The activation functions of the CPU back end, a row at a time. */
+final class CpuActivations {
+  private CpuActivations() {}
+
+  static void forward(Activation kind, Matrix input, Matrix output) {
+    if (kind != Activation.SWIGLU) {
+      gelu(kind, input, output, null, null);
+      return;
+    }
+    int width = output.columns;
+    Matrix gates = input.columns(0, width);
+    Matrix ups = input.columns(width, width);
+    ComputeThreads.splitRows(
+        input.rows,
+        width,
+        (from, to) -> {
+          float[] result = new float[width];
+          float[] factor = new float[width];
+          for (int row = from; row < to; row++) {
+            gates.get(row, result);
+            Vectors.sigmoid(result);
+            gates.get(row, factor);
+            Vectors.multiply(result, factor, width);
+            ups.get(row, factor);
+            Vectors.multiply(result, factor, width);
+            output.put(row, result);
+          }
+        });
+  }
+
+  static void backward(
+      Activation kind, Matrix input, Matrix output, Matrix gradOutput, Matrix gradInput) {
+    if (kind != Activation.SWIGLU) {
+      gelu(kind, input, output, gradOutput, gradInput);
+      return;
+    }
+    int width = output.columns;
+    Matrix gates = input.columns(0, width);
+    Matrix ups = input.columns(width, width);
+    ComputeThreads.splitRows(
+        input.rows,
+        width,
+        (from, to) -> {
+          float[] gate = new float[width];
+          float[] sigmoid = new float[width];
+          float[] up = new float[width];
+          float[] g = new float[width];
+          for (int row = from; row < to; row++) {
+            gates.get(row, gate);
+            gates.get(row, sigmoid);
+            ups.get(row, up);
+            gradOutput.get(row, g);
+            Vectors.sigmoid(sigmoid);
+            Vectors.multiply(g, sigmoid, width);
+            gradGate(up, g, gate, sigmoid);
+            gradInput.columns(0, width).put(row, up);
+            Vectors.multiply(g, gate, width);
+            gradInput.columns(width, width).put(row, g);
+            ups.get(row, up);
+            Vectors.multiply(sigmoid, gate, width);
+            Vectors.multiply(sigmoid, up, width);
+            output.put(row, sigmoid);
+          }
+        });
+  }
+
+  /** SiLU's derivative is σ · (1 + gate · (1 − σ)); g has the first σ already. */
+  private static void gradGate(float[] up, float[] g, float[] gate, float[] sigmoid) {
+    for (int i = 0; i < up.length; i++) {
+      up[i] *= g[i] * (1 + gate[i] * (1 - sigmoid[i]));
+    }
+  }
+
+  /** Writes the output, and with the output's gradient that of the input. */
+  private static void gelu(
+      Activation kind,
+      Matrix input,
+      Matrix output,
+      @Nullable Matrix gradOutput,
+      @Nullable Matrix gradInput) {
+    Gelu gelu = kind == Activation.GELU_TANH ? Gelu.BY_TANH : Gelu.BY_ERF;
+    int width = output.columns;
+    ComputeThreads.splitRows(
+        input.rows,
+        width,
+        (from, to) -> {
+          float[] values = new float[width];
+          float[] gates = new float[width];
+          float[] slopes = new float[width];
+          for (int row = from; row < to; row++) {
+            input.get(row, values);
+            gelu.at(values, gates, slopes);
+            Vectors.multiply(gates, values, width);
+            output.put(row, gates);
+            if (gradOutput != null && gradInput != null) {
+              gradOutput.get(row, values);
+              Vectors.multiply(slopes, values, width);
+              gradInput.put(row, slopes);
+            }
+          }
+        });
+  }
+
+  /** Applies a head's activation to a copy of its input, or multiplies a gradient by its slope. */
+  static void inHead(Activation kind, boolean bySlope, Matrix input, Matrix values) {
+    int width = input.columns;
+    for (int row = 0; row < input.rows; row++) {
+      float[] x = input.row(row);
+      float[] y = values.row(row);
+      switch (kind) {
+        case RELU -> {
+          for (int i = 0; i < width; i++) {
+            y[i] = x[i] > 0 ? y[i] : 0;
+          }
+        }
+        case TANH -> {
+          for (int i = 0; i < width; i++) {
+            float tanh = (float) StrictMath.tanh(x[i]);
+            y[i] = bySlope ? y[i] * (1 - tanh * tanh) : tanh;
+          }
+        }
+        case GELU_ERF, GELU_TANH ->
+            (kind == Activation.GELU_TANH ? GeluTable.BY_TANH : GeluTable.BY_ERF)
+                .multiply(bySlope, x, new float[width], new float[width], y, width);
+        case SWIGLU -> throw new IllegalArgumentException("no head has SwiGLU");
+      }
+      values.put(row, y);
+    }
+  }
+}

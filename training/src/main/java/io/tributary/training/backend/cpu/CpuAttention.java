@@ -1,0 +1,233 @@
+package io.tributary.training.backend.cpu;
+
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.RotaryAngles;
+import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.Transpose;
+import io.tributary.training.engine.ComputeThreads;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Self-attention on packed sequences. Queries are taken a tile at a time, and the backward pass
+ * computes a tile's weights again, so memory grows with the length and not with its square.
+ */
+final class CpuAttention implements AttentionOps {
+  private static final int TILE = 64;
+
+  private final TransformerConfig config;
+  private final Matmuls matmuls;
+  private final ScratchMatrices scratch;
+  private final RotaryAngles angles;
+  private final List<Sequence> sequences;
+  private final int size;
+  private final float scale;
+
+  CpuAttention(
+      TransformerConfig config,
+      Matmuls matmuls,
+      ScratchMatrices scratch,
+      RotaryAngles angles,
+      List<Sequence> sequences) {
+    this.config = config;
+    this.matmuls = matmuls;
+    this.scratch = scratch;
+    this.angles = angles;
+    this.sequences = sequences;
+    this.size = config.headWidth();
+    this.scale = (float) (1 / Math.sqrt(size));
+  }
+
+  /** Some queries of one head of one sequence, and the keys that the last of them sees. */
+  private final class Tile {
+    private final Sequence sequence;
+    private final int head;
+    private final int first;
+    private final Matrix seen; // (keys, 2K · s)
+    private final Matrix weights; // (queries, keys)
+    private final Matrix gradScores; // (queries, keys)
+
+    Tile(Sequence sequence, Matrix keysAndValues, int head, int first, Matrix memory) {
+      this.sequence = sequence;
+      this.head = head;
+      this.first = first;
+      int count = Math.min(TILE, sequence.tokens().length - first);
+      this.seen =
+          config.causal()
+              ? keysAndValues.rows(0, sequence.firstPosition() + first + count)
+              : keysAndValues;
+      this.weights = memory.rows(0, count).columns(0, seen.rows);
+      this.gradScores = memory.rows(TILE, count).columns(0, seen.rows);
+    }
+
+    Matrix queries(Matrix packed) {
+      return packed.rows(sequence.firstRow() + first, weights.rows).columns(head * size, size);
+    }
+
+    Matrix keys(Matrix keysAndValues) {
+      return keysAndValues.rows(0, seen.rows).columns(head / group() * size, size);
+    }
+
+    Matrix values(Matrix keysAndValues) {
+      return keysAndValues
+          .rows(0, seen.rows)
+          .columns((config.keyValueHeads() + head / group()) * size, size);
+    }
+
+    void weigh(Matrix qkv) {
+      matmuls.small(queries(qkv), keys(seen), Transpose.SECOND, scale, false, weights);
+      float[] scores = new float[Vectors.padded(seen.rows)];
+      for (int row = 0; row < weights.rows; row++) {
+        weights.get(row, scores);
+        Vectors.maskedSoftmax(
+            scores, config.causal() ? sequence.firstPosition() + first + row + 1 : seen.rows);
+        weights.put(row, scores);
+      }
+    }
+
+    void forward(Matrix output) {
+      matmuls.small(weights, values(seen), Transpose.NEITHER, 1, false, queries(output));
+    }
+
+    void backward(Matrix qkv, Matrix gradOutput, Matrix gradQkv, Matrix gradSeen) {
+      matmuls.small(weights, queries(gradOutput), Transpose.FIRST, 1, true, values(gradSeen));
+      matmuls.small(queries(gradOutput), values(seen), Transpose.SECOND, 1, false, gradScores);
+      float[] p = new float[Vectors.padded(seen.rows)];
+      float[] g = new float[Vectors.padded(seen.rows)];
+      for (int row = 0; row < weights.rows; row++) { // through the softmax: p · (g − Σ g·p)
+        weights.get(row, p);
+        gradScores.get(row, g);
+        Vectors.shiftAndScale(g, Vectors.dot(g, p, g.length), scale, g.length);
+        Vectors.multiply(g, p, g.length);
+        gradScores.put(row, g);
+      }
+      matmuls.small(gradScores, keys(seen), Transpose.NEITHER, 1, true, queries(gradQkv));
+      matmuls.small(gradScores, queries(qkv), Transpose.FIRST, 1, true, keys(gradSeen));
+    }
+  }
+
+  @Override
+  public void rotate(Tensor queriesAndKeys, boolean inverse) {
+    Matrix heads = (Matrix) queriesAndKeys;
+    float[] values = new float[heads.columns];
+    for (Sequence sequence : sequences) {
+      for (int i = 0; i < sequence.tokens().length; i++) {
+        heads.get(sequence.firstRow() + i, values);
+        rotateRow(values, angles.at(sequence.firstPosition() + i), inverse ? -1 : 1);
+        heads.put(sequence.firstRow() + i, values);
+      }
+    }
+  }
+
+  private static void rotateRow(float[] values, float[] angles, float sign) {
+    int half = angles.length / 2;
+    for (int head = 0; head < values.length; head += 2 * half) {
+      for (int i = 0; i < half; i++) {
+        float a = values[head + i];
+        float b = values[head + half + i];
+        float sine = sign * angles[half + i];
+        values[head + i] = a * angles[i] - b * sine;
+        values[head + half + i] = b * angles[i] + a * sine;
+      }
+    }
+  }
+
+  @Override
+  public void forward(int layer, Tensor qkv, Tensor output) {
+    eachTile(
+        (Matrix) qkv, seen(layer, (Matrix) qkv, "seen"), tile -> tile.forward((Matrix) output));
+  }
+
+  @Override
+  public void backward(Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
+    Matrix input = (Matrix) qkv;
+    Matrix gradient = ((Matrix) gradQkv).clear();
+    List<Matrix> gradSeen = seen(0, gradient, "grad-seen");
+    eachTile(
+        input,
+        seen(0, input, "seen"),
+        tile ->
+            tile.backward(
+                input, (Matrix) gradOutput, gradient, gradSeen.get(tile.sequence.index())));
+    for (Sequence sequence : sequences) {
+      int shared = sequence.firstPosition();
+      if (shared > 0) {
+        Matrix joined = gradSeen.get(sequence.index());
+        keysAndValues(sequences.get(0), gradient).rows(0, shared).add(joined.rows(0, shared));
+        keysAndValues(sequence, gradient).assign(joined.rows(shared, joined.rows - shared));
+      }
+    }
+  }
+
+  private int group() {
+    return config.heads() / config.keyValueHeads();
+  }
+
+  private Matrix keysAndValues(Sequence sequence, Matrix packed) {
+    return packed
+        .rows(sequence.firstRow(), sequence.tokens().length)
+        .columns(config.attentionWidth(), packed.columns - config.attentionWidth());
+  }
+
+  /**
+   * The keys and values of each sequence from its position 0 on; a copy where it shares its
+   * beginning.
+   *
+   * @param layer whose cache is used, by sequences that have one
+   */
+  private List<Matrix> seen(int layer, Matrix packed, String name) {
+    Matrix first = keysAndValues(sequences.get(0), packed);
+    int joinedRows = packed.rows + sequences.stream().mapToInt(Sequence::firstPosition).sum();
+    List<Matrix> seen = new ArrayList<>();
+    int used = 0;
+    for (Sequence sequence : sequences) {
+      Matrix own = keysAndValues(sequence, packed);
+      int shared = sequence.firstPosition();
+      if (sequence.cache() != null) {
+        seen.add((Matrix) sequence.cache().append(layer, shared, own));
+      } else if (shared == 0) {
+        seen.add(own);
+      } else {
+        Matrix joined = scratch.take(name, joinedRows, own.columns).rows(used, shared + own.rows);
+        joined.rows(0, shared).assign(first);
+        joined.rows(shared, own.rows).assign(own);
+        seen.add(joined);
+        used += joined.rows;
+      }
+    }
+    return seen;
+  }
+
+  /** Heads that share keys stay on one thread, because they add to one gradient. */
+  private void eachTile(Matrix qkv, List<Matrix> seen, Consumer<Tile> work) {
+    int groups = sequences.size() * config.keyValueHeads();
+    int threads = Math.min(ComputeThreads.count(), groups);
+    int longest = seen.stream().mapToInt(keys -> keys.rows).max().orElseThrow();
+    Matrix memory = scratch.take("scores", threads * 2 * TILE, (longest / TILE + 1) * TILE);
+    ComputeThreads.split(
+        0,
+        threads,
+        (from, to) -> {
+          for (int each = 0; each < sequences.size() * config.heads(); each++) {
+            int thread = each / group() % threads;
+            int s = each / config.heads();
+            for (int first = 0;
+                from <= thread && thread < to && first < sequences.get(s).tokens().length;
+                first += TILE) {
+              Tile tile =
+                  new Tile(
+                      sequences.get(s),
+                      seen.get(s),
+                      each % config.heads(),
+                      first,
+                      memory.rows(from * 2 * TILE, 2 * TILE));
+              tile.weigh(qkv);
+              work.accept(tile);
+            }
+          }
+        });
+  }
+}

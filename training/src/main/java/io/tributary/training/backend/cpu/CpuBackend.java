@@ -1,0 +1,228 @@
+package io.tributary.training.backend.cpu;
+
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.backend.Activation;
+import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.Backend;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.Matmul;
+import io.tributary.training.backend.Normalization;
+import io.tributary.training.backend.Parameters;
+import io.tributary.training.backend.RecordPacking;
+import io.tributary.training.backend.RotaryAngles;
+import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.cpu.Matmuls.Term;
+import io.tributary.training.engine.LogitLoss;
+import io.tributary.training.engine.Precision;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The operations on the CPU. Every tensor is a {@link Matrix}. */
+public final class CpuBackend implements Backend, RecordPacking {
+  private final TransformerConfig config;
+  private final CpuParameters parameters;
+  private final RotaryAngles angles;
+  private final ScratchMatrices scratch = new ScratchMatrices();
+  private Matmuls matmuls;
+
+  CpuBackend(TransformerConfig config, Matmuls matmuls, boolean generates) {
+    this.config = config;
+    this.matmuls = matmuls;
+    this.parameters = new CpuParameters(generates);
+    this.angles = new RotaryAngles(config);
+  }
+
+  /** For gradients and logits of batches. */
+  public static CpuBackend forTraining(TransformerConfig config, Precision precision) {
+    return new CpuBackend(config, Processor.matmuls(precision, config.width()), false);
+  }
+
+  /** For a few tokens at a time, with parameters that do not change. */
+  public static CpuBackend forGeneration(TransformerConfig config) {
+    return new CpuBackend(config, DecodingMatmuls.open(), true);
+  }
+
+  @Override
+  public BackendKind kind() {
+    return BackendKind.CPU;
+  }
+
+  @Override
+  public String device() {
+    return "cpu";
+  }
+
+  @Override
+  public Tensor allocate(int rows, int columns, boolean bfloat16) {
+    return Matrix.allocate(rows, columns, bfloat16);
+  }
+
+  @Override
+  public Tensor scratch(String name, int rows, int columns) {
+    return scratch.take(name, rows, columns);
+  }
+
+  @Override
+  public Parameters parameters() {
+    return parameters;
+  }
+
+  @Override
+  public void write(float[] values, Tensor into) {
+    ((Matrix) into).putAll(values);
+  }
+
+  @Override
+  public void read(Tensor tensor, ObjIntConsumer<float[]> eachRow) {
+    float[] values = new float[tensor.columns()];
+    for (int row = 0; row < tensor.rows(); row++) {
+      ((Matrix) tensor).get(row, values);
+      eachRow.accept(values, row);
+    }
+  }
+
+  @Override
+  public void clear(Tensor tensor) {
+    ((Matrix) tensor).clear();
+  }
+
+  @Override
+  public void copy(Tensor from, Tensor into) {
+    ((Matrix) into).assign((Matrix) from);
+  }
+
+  @Override
+  public void add(Tensor addend, Tensor sum) {
+    ((Matrix) sum).add((Matrix) addend);
+  }
+
+  @Override
+  public void matmul(Matmul operands, boolean accumulate, Tensor result) {
+    Term term = term(operands);
+    matmuls.large(term.a(), term.b(), term.transpose(), term.scale(), accumulate, (Matrix) result);
+  }
+
+  @Override
+  public void linear(List<Matmul> terms, @Nullable Tensor start, Tensor result) {
+    matmuls.layer(terms.stream().map(CpuBackend::term).toList(), (Matrix) start, (Matrix) result);
+  }
+
+  private static Term term(Matmul operands) {
+    return new Term(
+        (Matrix) operands.a(), (Matrix) operands.b(), operands.transpose(), operands.scale());
+  }
+
+  @Override
+  public void gatherRows(Tensor table, int[] rows, boolean accumulate, Tensor result) {
+    float[] values = new float[result.columns()];
+    float[] before = new float[result.columns()];
+    for (int i = 0; i < rows.length; i++) {
+      ((Matrix) table).get(rows[i], values);
+      if (accumulate) {
+        ((Matrix) result).get(i, before);
+        Vectors.add(values, before);
+      }
+      ((Matrix) result).put(i, values);
+    }
+  }
+
+  @Override
+  public void scatterAddRows(Tensor values, int[] rows, Tensor table) {
+    float[] sum = new float[values.columns()];
+    float[] addend = new float[values.columns()];
+    for (int i = 0; i < rows.length; i++) {
+      ((Matrix) table).get(rows[i], sum);
+      ((Matrix) values).get(i, addend);
+      Vectors.add(sum, addend);
+      ((Matrix) table).put(rows[i], sum);
+    }
+  }
+
+  @Override
+  public void norm(Normalization norm, Tensor input, Tensor output) {
+    CpuNorms.forward(norm, (Matrix) input, (Matrix) output);
+  }
+
+  @Override
+  public void normBackward(Normalization norm, Tensor gradient) {
+    CpuNorms.backward(norm, (Matrix) gradient);
+  }
+
+  @Override
+  public void headNorm(Normalization norm, Tensor heads) {
+    CpuNorms.forwardByHead(norm, (Matrix) heads);
+  }
+
+  @Override
+  public void headNormBackward(Normalization norm, Tensor gradient) {
+    CpuNorms.backwardByHead(norm, (Matrix) gradient);
+  }
+
+  @Override
+  public AttentionOps attention(List<Sequence> sequences) {
+    return new CpuAttention(config, matmuls, scratch, angles, sequences);
+  }
+
+  @Override
+  public void activation(Activation kind, Tensor input, Tensor output) {
+    CpuActivations.forward(kind, (Matrix) input, (Matrix) output);
+  }
+
+  @Override
+  public void activationBackward(
+      Activation kind, Tensor input, Tensor output, Tensor gradOutput, Tensor gradInput) {
+    CpuActivations.backward(
+        kind, (Matrix) input, (Matrix) output, (Matrix) gradOutput, (Matrix) gradInput);
+  }
+
+  @Override
+  public void headActivation(Activation kind, Tensor input, Tensor output) {
+    copy(input, output);
+    CpuActivations.inHead(kind, /* bySlope= */ false, (Matrix) input, (Matrix) output);
+  }
+
+  @Override
+  public void headActivationBackward(Activation kind, Tensor input, Tensor gradient) {
+    CpuActivations.inHead(kind, /* bySlope= */ true, (Matrix) input, (Matrix) gradient);
+  }
+
+  @Override
+  public double crossEntropy(Tensor logits, int[] targets, float scale) {
+    return CpuLosses.crossEntropy((Matrix) logits, targets, scale);
+  }
+
+  @Override
+  public double logitLoss(LogitLoss loss, Tensor logits, float[] targets, float scale) {
+    return CpuLosses.logitLoss(loss, (Matrix) logits, targets, scale);
+  }
+
+  @Override
+  public Optional<RecordPacking> recordPacking() {
+    return Processor.usesKernels() ? Optional.of(this) : Optional.empty();
+  }
+
+  @Override
+  public void withIndependentRows(Runnable work) {
+    Matmuls library = matmuls;
+    matmuls = new RowwiseMatmuls(library);
+    try {
+      work.run();
+    } finally {
+      matmuls = library;
+    }
+  }
+
+  @Override
+  public void addGradientsTo(float[] gradient) {
+    parameters.addGradientsTo(gradient);
+  }
+
+  @Override
+  public void close() {
+    scratch.free();
+    parameters.free();
+  }
+}

@@ -1,0 +1,74 @@
+package io.tributary.training.backend.cpu;
+
+import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.backend.Parameters;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.Weight;
+import io.tributary.training.engine.ComputeThreads;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Trained tensors that are read and written where the caller has them, in its flat vectors. */
+final class CpuParameters implements Parameters {
+  private record Copy(Matrix from, Matrix into) {}
+
+  private final Storage.Borrowed values = new Storage.Borrowed();
+  private final Storage.Borrowed gradient = new Storage.Borrowed();
+  private final List<Copy> copies = new ArrayList<>();
+  private final boolean copied;
+
+  /**
+   * None yet.
+   *
+   * @param copied true for generation, which copies the values once and has no gradient
+   */
+  CpuParameters(boolean copied) {
+    this.copied = copied;
+  }
+
+  @Override
+  public Weight declare(TensorSpec tensor, @Nullable Tensor base) {
+    Matrix current =
+        base == null ? Matrix.within(values, tensor) : ((Matrix) base).changedBy(values, tensor);
+    if (!copied) {
+      return new Weight(current, Matrix.within(gradient, tensor), false);
+    }
+    Matrix own = Matrix.allocate(current.rows, current.columns);
+    copies.add(new Copy(current, own));
+    return new Weight(own, null, false);
+  }
+
+  @Override
+  public void load(float[] vector) {
+    values.lend(vector);
+    copies.forEach(copy -> copy.into.assign(copy.from));
+  }
+
+  @Override
+  public void startGradient(float[] vector) {
+    ComputeThreads.splitValues(0, vector.length, (from, to) -> Arrays.fill(vector, from, to, 0));
+    addGradientsTo(vector);
+  }
+
+  void addGradientsTo(float[] vector) {
+    gradient.lend(vector);
+  }
+
+  @Override
+  public void finishGradient() {
+    // The layers have added to the caller's vector itself.
+  }
+
+  @Override
+  public void release() {
+    values.giveBack();
+    gradient.giveBack();
+  }
+
+  void free() {
+    copies.forEach(copy -> copy.into.free());
+    copies.clear();
+  }
+}

@@ -1,0 +1,263 @@
+package io.tributary.training.backend.cpu;
+
+import io.tributary.common.config.Checks;
+import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.backend.Tensor;
+import io.tributary.training.kernels.NativeRows;
+import java.util.Arrays;
+import java.util.Objects;
+import org.bytedeco.javacpp.FloatPointer;
+import org.bytedeco.javacpp.Pointer;
+
+/** Rows of floats in a {@link Storage}, or a block of another matrix. */
+final class Matrix implements Tensor {
+  /** Floats in a line of the cache. A matrix begins at one, which makes matmuls a fifth faster. */
+  static final int LINE = 16;
+
+  /** Most values: a buffer counts its bytes in an int. */
+  static final int MAX_VALUES = Integer.MAX_VALUE / Float.BYTES - 2 * LINE;
+
+  final int rows;
+  final int columns;
+
+  /** From a value to the one below it. */
+  final int stride;
+
+  private final Storage values;
+  private final int offset;
+
+  private Matrix(Storage values, int offset, int rows, int columns, int stride) {
+
+    this.values = values;
+    this.offset = offset;
+    this.rows = rows;
+    this.columns = columns;
+    this.stride = stride;
+  }
+
+  /** A matrix whose values are undefined, so that pages which are never used cost nothing. */
+  static Matrix allocate(int rows, int columns) {
+    return allocate(rows, columns, false);
+  }
+
+  static Matrix allocate(int rows, int columns, boolean bfloat16) {
+    Checks.range("the number of values in a matrix", (long) rows * columns, 1, MAX_VALUES);
+    int stride =
+        (long) rows * stride(columns) <= MAX_VALUES && !bfloat16 ? stride(columns) : columns;
+    long size = (long) rows * stride + 2L * LINE;
+    Storage values = bfloat16 ? new Storage.Bfloats(size) : new Storage.Floats(size);
+    int unaligned = (int) (-values.pointer(0).address() & (LINE * Float.BYTES - 1));
+    return new Matrix(
+        values, unaligned / (bfloat16 ? Short.BYTES : Float.BYTES), rows, columns, stride);
+  }
+
+  /** Rows that lie a high power of two apart would push each other out of the cache. */
+  static int stride(int columns) {
+    return columns % 128 == 0 ? columns + LINE : columns;
+  }
+
+  /** The memory of this single row in another shape. */
+  Matrix shaped(int height, int width) {
+    int step = isBfloat16() ? width : stride(width);
+    Objects.checkFromIndexSize(0, height * step, columns);
+    return new Matrix(values, offset, height, width, step);
+  }
+
+  private static int width(TensorSpec tensor) {
+    return tensor.shape().get(tensor.shape().size() - 1);
+  }
+
+  /** A tensor where it lies in a flat vector. */
+  static Matrix within(Storage.Borrowed vector, TensorSpec tensor) {
+    int columns = width(tensor);
+    return new Matrix(vector, (int) tensor.offset(), tensor.size() / columns, columns, columns);
+  }
+
+  /** This whole tensor of a base, read with its change in a flat vector added. */
+  Matrix changedBy(Storage.Borrowed vector, TensorSpec tensor) {
+    return new Matrix(
+        new Storage.Changed(values, offset, columns, stride, vector, (int) tensor.offset()),
+        0,
+        tensor.size() / columns,
+        columns,
+        columns);
+  }
+
+  /** Whether a BLAS can use it in place. */
+  boolean isNativeFloat() {
+    return values instanceof Storage.Floats;
+  }
+
+  boolean isBfloat16() {
+    return values instanceof Storage.Bfloats;
+  }
+
+  NativeRows inPlace() {
+    int size = isBfloat16() ? Short.BYTES : Float.BYTES;
+    return new NativeRows(values.bytes(), offset * size, stride * size, rows, isBfloat16());
+  }
+
+  @Override
+  public int rows() {
+    return rows;
+  }
+
+  @Override
+  public Matrix rows(int first, int count) {
+    Objects.checkFromIndexSize(first, count, rows);
+    return new Matrix(values, offset + first * stride, count, columns, stride);
+  }
+
+  @Override
+  public int columns() {
+    return columns;
+  }
+
+  @Override
+  public Matrix columns(int first, int count) {
+    Objects.checkFromIndexSize(first, count, columns);
+    return new Matrix(values, offset + first, rows, count, stride);
+  }
+
+  /** Work on a block that begins at a row and column of the whole. */
+  interface BlockWork {
+    void accept(int row, int column, Matrix block);
+  }
+
+  /** Goes through blocks of at most this size, row by row. */
+  void inBlocks(int height, int width, BlockWork work) {
+    for (int row = 0; row < rows; row += height) {
+      for (int column = 0; column < columns; column += width) {
+        work.accept(
+            row,
+            column,
+            rows(row, Math.min(height, rows - row))
+                .columns(column, Math.min(width, columns - column)));
+      }
+    }
+  }
+
+  FloatPointer pointer() {
+    return (FloatPointer) values.pointer(offset);
+  }
+
+  /** For a parameter without a type, whose position JavaCPP counts in bytes. */
+  Pointer address() {
+    return new Pointer(values.pointer(0))
+        .limit(0)
+        .position((long) offset * (isBfloat16() ? Short.BYTES : Float.BYTES));
+  }
+
+  float[] row(int row) {
+    float[] copy = new float[columns];
+    get(row, copy);
+    return copy;
+  }
+
+  float[][] toRows() {
+    float[][] copy = new float[rows][];
+    Arrays.setAll(copy, this::row);
+    return copy;
+  }
+
+  float[][] toColumns() {
+    float[][] copy = new float[columns][rows];
+    for (int row = 0; row < rows; row++) {
+      float[] each = row(row);
+      for (int column = 0; column < columns; column++) {
+        copy[column][row] = each[column];
+      }
+    }
+    return copy;
+  }
+
+  void get(int row, float[] into) {
+    get(row, into, 0);
+  }
+
+  void get(int row, float[] into, int at) {
+    values.get(start(row), into, at, columns);
+  }
+
+  void put(int row, float[] from) {
+    put(row, from, 0);
+  }
+
+  void put(int row, float[] from, int at) {
+    values.put(start(row), from, at, columns);
+  }
+
+  void put(float[][] from) {
+    for (int row = 0; row < rows; row++) {
+      put(row, from[row]);
+    }
+  }
+
+  /** Reads all rows, one behind the other. */
+  void getAll(float[] into) {
+    int run = stride == columns ? rows : 1;
+    for (int row = 0; row < rows; row += run) {
+      values.get(start(row), into, row * columns, run * columns);
+    }
+  }
+
+  void putAll(float[] from) {
+    int run = stride == columns ? rows : 1;
+    for (int row = 0; row < rows; row += run) {
+      values.put(start(row), from, row * columns, run * columns);
+    }
+  }
+
+  private int start(int row) {
+    return offset + Objects.checkIndex(row, rows) * stride;
+  }
+
+  /** Writes one row into all. */
+  Matrix fill(float[] each) {
+    for (int row = 0; row < rows; row++) {
+      put(row, each);
+    }
+    return this;
+  }
+
+  Matrix clear() {
+    return fill(new float[columns]);
+  }
+
+  Matrix assign(Matrix other) {
+    boolean dense = stride == columns && other.stride == columns;
+    int run = dense ? Math.max(1, Math.min(rows, 1_024 / columns)) : 1;
+    float[] spare = new float[run * columns];
+    Objects.checkFromIndexSize(0, rows, other.rows);
+    for (int row = 0; row < rows; row += run) {
+      Storage.copy(
+          other.values,
+          other.start(row),
+          values,
+          start(row),
+          Math.min(run, rows - row) * columns,
+          spare);
+    }
+    return this;
+  }
+
+  /**
+   * Adds a matrix of this shape; one of a single row is added to each, and into a single row all
+   * are added.
+   */
+  void add(Matrix other) {
+    float[] sum = new float[columns];
+    float[] term = new float[columns];
+    for (int row = 0; row < Math.max(rows, other.rows); row++) {
+      get(rows == 1 ? 0 : row, sum);
+      other.get(other.rows == 1 ? 0 : row, term);
+      Vectors.add(sum, term);
+      put(rows == 1 ? 0 : row, sum);
+    }
+  }
+
+  @Override
+  public void free() {
+    values.free();
+  }
+}

@@ -1,0 +1,154 @@
+package io.tributary.training.backend.nd4j;
+
+import static io.tributary.training.backend.nd4j.Nd4jTensor.array;
+
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.KeyValueCache;
+import io.tributary.training.backend.RotaryAngles;
+import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.Tensor;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.nd4j.linalg.api.ndarray.INDArray;
+
+/**
+ * Attention for one micro-batch. It uploads indices, masks and angles once, for all layers. The
+ * sequences of a training step are one padded batch, and each generated text is a batch of its own.
+ */
+final class Nd4jAttention implements AttentionOps {
+  /** Added to a score that must get no weight. It is finite, so that it never makes a NaN. */
+  private static final float MASKED = -1e30f;
+
+  private final TransformerConfig config;
+  private final List<Sequence> sequences;
+  private final int maxScores;
+  private final Buffers buffers;
+  private final Transfers transfers;
+  private final Ops ops;
+  private final @Nullable Nd4jRotary rotary;
+  private final List<BatchedAttention> batches = new ArrayList<>();
+
+  Nd4jAttention(
+      TransformerConfig config,
+      RotaryAngles angles,
+      List<Sequence> sequences,
+      int maxScores,
+      Buffers buffers,
+      Transfers transfers,
+      Ops ops) {
+    this.config = config;
+    this.sequences = sequences;
+    this.maxScores = maxScores;
+    this.buffers = buffers;
+    this.transfers = transfers;
+    this.ops = ops;
+    this.rotary =
+        config.rotaryWidth() == 0
+            ? null
+            : new Nd4jRotary(config, angles, sequences, buffers, transfers, ops);
+    if (generates()) {
+      sequences.forEach(sequence -> batches.add(withCache(sequence)));
+    } else {
+      batches.add(together());
+    }
+  }
+
+  private boolean generates() {
+    return sequences.get(0).cache() != null;
+  }
+
+  private BatchedAttention together() {
+    if (sequences.stream().anyMatch(sequence -> sequence.firstPosition() > 0)) {
+      throw new IllegalArgumentException("on ND4J, sequences cannot share their beginning");
+    }
+    int[] lengths = sequences.stream().mapToInt(each -> each.tokens().length).toArray();
+    int length = Nd4jBackend.paddedLength(IntStream.of(lengths).max().orElseThrow());
+    PaddedRows rows = new PaddedRows("batch", lengths, length, buffers, transfers, ops);
+    INDArray mask =
+        config.causal() ? causalMask("batch", 0, length, length) : paddingMask(lengths, length);
+    return new BatchedAttention(config, rows, rows, mask, maxScores, buffers, ops);
+  }
+
+  private BatchedAttention withCache(Sequence sequence) {
+    String name = "text" + batches.size();
+    int count = sequence.tokens().length;
+    int seen = sequence.firstPosition() + count;
+    int length = Nd4jBackend.paddedLength(seen);
+    return new BatchedAttention(
+        config,
+        new PaddedRows(name, new int[] {count}, count, buffers, transfers, ops),
+        new PaddedRows(name + ".cache", new int[] {seen}, length, buffers, transfers, ops),
+        causalMask(name, sequence.firstPosition(), count, length),
+        maxScores,
+        buffers,
+        ops);
+  }
+
+  /** (1, T, S), made on the device. Padding comes last, so no real query sees it. */
+  private INDArray causalMask(String name, int firstPosition, int queries, int keys) {
+    INDArray mask = buffers.take(name + ".mask", queries, keys);
+    ops.fill(0, mask);
+    ops.add(mask, transfers.upload(name + ".keys", positions(0, keys), 1, keys), mask);
+    ops.subtract(
+        mask,
+        transfers.upload(name + ".queries", positions(firstPosition, queries), queries, 1),
+        mask);
+    ops.relu(mask, mask); // how far a key is ahead of the query
+    ops.multiply(mask, MASKED, mask);
+    return buffers.take(name + ".mask", 1, queries, keys);
+  }
+
+  private static float[] positions(int first, int count) {
+    float[] positions = new float[count];
+    for (int i = 0; i < count; i++) {
+      positions[i] = (float) first + i;
+    }
+    return positions;
+  }
+
+  /** (B · K, 1, S). */
+  private INDArray paddingMask(int[] lengths, int length) {
+    int entries = lengths.length * config.keyValueHeads();
+    float[] mask = new float[entries * length];
+    for (int entry = 0; entry < entries; entry++) {
+      int present = lengths[entry / config.keyValueHeads()];
+      Arrays.fill(mask, entry * length + present, (entry + 1) * length, MASKED);
+    }
+    return transfers.upload("padding-mask", mask, entries, 1, length);
+  }
+
+  @Override
+  public void rotate(Tensor queriesAndKeys, boolean inverse) {
+    Objects.requireNonNull(rotary).rotate(array(queriesAndKeys), inverse);
+  }
+
+  @Override
+  public void forward(int layer, Tensor qkv, Tensor output) {
+    if (!generates()) {
+      batches.get(0).forward(array(qkv), array(qkv), array(output));
+      return;
+    }
+    int queryWidth = config.attentionWidth();
+    for (int i = 0; i < sequences.size(); i++) {
+      Sequence sequence = sequences.get(i);
+      KeyValueCache cache = Objects.requireNonNull(sequence.cache());
+      Tensor own = qkv.rows(sequence.firstRow(), sequence.tokens().length);
+      Tensor seen =
+          cache.append(
+              layer, sequence.firstPosition(), own.columns(queryWidth, own.columns() - queryWidth));
+      batches
+          .get(i)
+          .forward(array(own), array(seen), array(output.rows(sequence.firstRow(), own.rows())));
+    }
+  }
+
+  @Override
+  public void backward(Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
+    batches.get(0).backward(array(qkv), array(gradOutput), array(gradQkv));
+  }
+}

@@ -1,0 +1,131 @@
+package io.tributary.training.backend.cpu;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tributary.training.backend.Transpose;
+import io.tributary.training.backend.cpu.Matmuls.Term;
+import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.engine.Precision;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BiConsumer;
+import java.util.function.DoubleUnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Every way to multiply, against sums of doubles, in sizes that cross the edges of their blocks.
+ */
+class MatmulsTest {
+  private static final int[][] SIZES = {
+    {1, 64, 203}, {3, 7, 5}, {270, 5, 260}, {5, 2_100, 9}, {7, 3, 2_100}, {18, 200, 128}
+  };
+  private final Random random = new Random(1);
+
+  private Matrix draw(int height, int width, boolean transposed, boolean bfloat16) {
+    Matrix matrix =
+        Matrix.allocate(transposed ? width : height, transposed ? height : width, bfloat16);
+    float[] values = new float[height * width];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = random.nextFloat() - 0.5f;
+    }
+    matrix.putAll(values);
+    return matrix;
+  }
+
+  /** To eight significant bits. */
+  private static double rounded(double value) {
+    int shift = 7 - Math.getExponent(value);
+    return Math.scalb(Math.rint(Math.scalb(value, shift)), -shift);
+  }
+
+  private void check(Matmuls matmuls, DoubleUnaryOperator rounding) {
+    for (int[] size : SIZES) {
+      for (Transpose transpose : Transpose.values()) {
+        for (boolean compact : new boolean[] {false, true}) {
+          Matrix a = draw(size[0], size[1], transpose == Transpose.FIRST, false);
+          Matrix b = draw(size[1], size[2], transpose == Transpose.SECOND, compact);
+          Matrix c = draw(size[0], size[2], false, false);
+          float[][] left = transpose == Transpose.FIRST ? a.toColumns() : a.toRows();
+          float[][] right = transpose == Transpose.SECOND ? b.toRows() : b.toColumns();
+          boolean accumulate = random.nextBoolean();
+          float[][] before = c.toRows();
+          matmuls.layer(List.of(new Term(a, b, transpose, 1)), accumulate ? c : null, c);
+          float[][] found = c.toRows();
+          double worst = 0;
+          for (int i = 0; i < c.rows; i++) {
+            for (int j = 0; j < c.columns; j++) {
+              double sum = accumulate ? before[i][j] : 0;
+              for (int k = 0; k < size[1]; k++) {
+                sum += rounding.applyAsDouble(left[i][k]) * rounding.applyAsDouble(right[j][k]);
+              }
+              worst = Math.max(worst, Math.abs(sum - found[i][j]));
+            }
+          }
+          assertThat(worst)
+              .as("%s %s %s", matmuls, transpose, Arrays.toString(size))
+              .isLessThan(5e-5);
+          Stream.of(a, b, c).forEach(Matrix::free);
+        }
+      }
+    }
+  }
+
+  @Test
+  void float32IsExactUpToItsSumsOnAnyNumberOfThreads() {
+    Matmuls library = Matmuls.open();
+    try {
+      for (int threads : new int[] {1, 3}) {
+        ComputeThreads.useInJava(threads);
+        for (Matmuls each :
+            List.of(library, new RowwiseMatmuls(library), new DecodingMatmuls(library))) {
+          check(each, value -> value);
+        }
+      }
+    } finally {
+      ComputeThreads.useInJava(1);
+    }
+  }
+
+  @Test
+  void bfloat16RoundsBothFactorsAndNothingElse() {
+    check(Processor.matmuls(Precision.BFLOAT16, 1), MatmulsTest::rounded);
+  }
+
+  private static Matrix widened(Matrix matrix) {
+    return Matrix.allocate(matrix.rows, matrix.columns + 3)
+        .columns(3, matrix.columns)
+        .assign(matrix);
+  }
+
+  /**
+   * All of the path for the processor's bfloat16 but the type, so that it runs on any processor.
+   */
+  @Test
+  void theCallsOfOneDnnsMatmulAreRight() {
+    assumeTrue(Processor.hasOneDnn());
+    BiConsumer<Term, Matrix> matmul =
+        (term, c) -> {
+          Term wide = new Term(widened(term.a()), widened(term.b()), term.transpose(), 1);
+          OneDnn.matmul(wide, c);
+          wide.a().free();
+          wide.b().free();
+        };
+    check(new Bfloat16Matmuls(Matmuls.open(), matmul), MatmulsTest::rounded);
+    assertThat(TrialMatmul.roundsRightly(matmul)).isTrue();
+    assertThat(Processor.hasBfloat16()).isEqualTo(OneDnn.hasBfloat16());
+  }
+
+  @Test
+  void aWrongOrRefusingMultiplierFailsTheSelfCheck() {
+    assertThat(TrialMatmul.roundsRightly((term, c) -> {})).isFalse();
+    assertThat(
+            TrialMatmul.roundsRightly(
+                (term, c) -> {
+                  throw new IllegalStateException();
+                }))
+        .isFalse();
+  }
+}
