@@ -25,7 +25,15 @@ final class DecodingMatmuls implements Matmuls {
     if (c.rows > FEW_ROWS || transpose != Transpose.SECOND) {
       library.large(a, b, transpose, scale, accumulate, c);
     } else {
-      new Term(a, b, transpose, scale).split(c, (term, block) -> dots(term, accumulate, block));
+      new Term(a, b, transpose, scale)
+          .split(
+              c,
+              (term, part) ->
+                  part.inBlocks(
+                      part.rows,
+                      NativeWindows.STEP / b.stride,
+                      (row, column, block) ->
+                          dots(term.columns(column, block.columns), accumulate, block)));
     }
   }
 

@@ -14,8 +14,8 @@ final class Matrix implements Tensor {
   /** Floats in a line of the cache. A matrix begins at one, which makes matmuls a fifth faster. */
   static final int LINE = 16;
 
-  /** Most values: a buffer counts its bytes in an int. */
-  static final int MAX_VALUES = Integer.MAX_VALUE / Float.BYTES - 2 * LINE;
+  /** Most values: they are counted in an int. */
+  static final int MAX_VALUES = Integer.MAX_VALUE - 2 * LINE;
 
   final int rows;
   final int columns;
@@ -92,9 +92,15 @@ final class Matrix implements Tensor {
     return values instanceof Storage.Bfloats;
   }
 
+  /** Of at most {@link NativeWindows#STEP} values. */
   NativeRows inPlace() {
     int size = isBfloat16() ? Short.BYTES : Float.BYTES;
-    return new NativeRows(values.bytes(), offset * size, stride * size, rows, isBfloat16());
+    return new NativeRows(
+        values.window(offset),
+        NativeWindows.index(offset) * size,
+        stride * size,
+        rows,
+        isBfloat16());
   }
 
   @Override

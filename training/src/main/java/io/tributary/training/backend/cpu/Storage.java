@@ -4,6 +4,7 @@ import io.tributary.training.kernels.Simd;
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
 import java.nio.ShortBuffer;
+import java.util.stream.Stream;
 import org.bytedeco.javacpp.FloatPointer;
 import org.bytedeco.javacpp.Pointer;
 import org.bytedeco.javacpp.ShortPointer;
@@ -34,8 +35,8 @@ sealed interface Storage {
     throw new IllegalStateException("the matrix is not in native memory");
   }
 
-  /** For a kernel. */
-  default ByteBuffer bytes() {
+  /** For a kernel: the {@link NativeWindows window} of a stretch that begins at this value. */
+  default ByteBuffer window(int first) {
     throw new IllegalStateException("the matrix is not in native memory");
   }
 
@@ -44,28 +45,28 @@ sealed interface Storage {
   /** Native memory, where the BLAS reads it in place. */
   final class Floats implements Storage {
     private final FloatPointer memory;
-    private final ByteBuffer bytes;
-    private final FloatBuffer values;
+    private final ByteBuffer[] bytes;
+    private final FloatBuffer[] values;
 
     Floats(long size) {
       this.memory = new FloatPointer(size);
-      this.bytes = memory.asByteBuffer();
-      this.values = memory.asBuffer();
+      this.bytes = NativeWindows.over(memory, size, Float.BYTES);
+      this.values = Stream.of(bytes).map(ByteBuffer::asFloatBuffer).toArray(FloatBuffer[]::new);
     }
 
     @Override
-    public ByteBuffer bytes() {
-      return bytes;
+    public ByteBuffer window(int first) {
+      return bytes[NativeWindows.window(first)];
     }
 
     @Override
     public void get(int first, float[] into, int at, int count) {
-      values.get(first, into, at, count);
+      values[NativeWindows.window(first)].get(NativeWindows.index(first), into, at, count);
     }
 
     @Override
     public void put(int first, float[] from, int at, int count) {
-      values.put(first, from, at, count);
+      values[NativeWindows.window(first)].put(NativeWindows.index(first), from, at, count);
     }
 
     @Override
@@ -85,18 +86,18 @@ sealed interface Storage {
     private static final ThreadLocal<short[]> BITS =
         ThreadLocal.withInitial(() -> new short[PIECE]);
     private final ShortPointer memory;
-    private final ByteBuffer bytes;
-    private final ShortBuffer values;
+    private final ByteBuffer[] bytes;
+    private final ShortBuffer[] values;
 
     Bfloats(long size) {
       this.memory = new ShortPointer(size);
-      this.bytes = memory.asByteBuffer();
-      this.values = memory.asBuffer();
+      this.bytes = NativeWindows.over(memory, size, Short.BYTES);
+      this.values = Stream.of(bytes).map(ByteBuffer::asShortBuffer).toArray(ShortBuffer[]::new);
     }
 
     @Override
-    public ByteBuffer bytes() {
-      return bytes;
+    public ByteBuffer window(int first) {
+      return bytes[NativeWindows.window(first)];
     }
 
     @Override
@@ -104,7 +105,7 @@ sealed interface Storage {
       short[] bits = BITS.get();
       for (int done = 0; done < count; done += PIECE) {
         int n = Math.min(PIECE, count - done);
-        values.get(first + done, bits, 0, n);
+        values[NativeWindows.window(first)].get(NativeWindows.index(first) + done, bits, 0, n);
         Simd.KERNELS.widen(bits, into, at + done, n);
       }
     }
@@ -115,7 +116,7 @@ sealed interface Storage {
       for (int done = 0; done < count; done += PIECE) {
         int n = Math.min(PIECE, count - done);
         Simd.KERNELS.narrow(from, at + done, bits, n);
-        values.put(first + done, bits, 0, n);
+        values[NativeWindows.window(first)].put(NativeWindows.index(first) + done, bits, 0, n);
       }
     }
 
