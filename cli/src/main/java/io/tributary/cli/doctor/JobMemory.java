@@ -1,7 +1,6 @@
 package io.tributary.cli.doctor;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.training.backend.BackendKind;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.train.TaskRefusedException;
@@ -10,6 +9,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.training.GpuCard;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.StoredTypes;

@@ -1,6 +1,5 @@
 package io.tributary.client.process;
 
-import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.model.Architecture;
@@ -13,6 +12,7 @@ import io.tributary.training.ModelEngines;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
+import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.torch.TorchEngine;
@@ -116,7 +116,8 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
    * The engine that a site with these rules will give a model to, if its GPU passes the trial.
    * Starts no Python.
    */
-  public static MemoryNeed.Engine expected(EngineRules rules, ModelConfig model, BackendKind backend) {
+  public static MemoryNeed.Engine expected(
+      EngineRules rules, ModelConfig model, BackendKind backend) {
     boolean onGpu =
         rules.kind() != EngineRules.Kind.DL4J
             && (rules.device() == null
@@ -125,7 +126,8 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
     return engine(rules, model, onGpu, backend);
   }
 
-  private static MemoryNeed.Engine engine(EngineRules rules, ModelConfig model, boolean onGpu, BackendKind backend) {
+  private static MemoryNeed.Engine engine(
+      EngineRules rules, ModelConfig model, boolean onGpu, BackendKind backend) {
     if (onGpu) {
       return MemoryNeed.Engine.PYTORCH_GPU;
     }
@@ -158,9 +160,11 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
       LOG.info(
           "fine-tuning with backend={} ({})", backend, ModelEngines.describe(backend, precision));
     }
-    LanguageModelEngine engine = ModelEngines.dl4j(model, batchSize, forTraining, precision, backend);
+    LanguageModelEngine engine =
+        ModelEngines.dl4j(model, batchSize, forTraining, precision, backend);
     if (engine instanceof FineTuningEngine tuned && tuned.recomputes()) {
-      LOG.info("the activations do not fit into memory, so each step computes them again (gradient checkpointing)");
+      LOG.info(
+          "the activations do not fit into memory, so each step computes them again (gradient checkpointing)");
     }
     return engine;
   }

@@ -1,6 +1,5 @@
 package io.tributary.client.process;
 
-import io.tributary.training.backend.BackendKind;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.client.train.EvaluationTask;
@@ -29,6 +28,7 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.GpuCard;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.jobs.JobOutline;
 import java.io.IOException;
 import java.io.InputStream;

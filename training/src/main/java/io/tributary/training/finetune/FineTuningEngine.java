@@ -33,10 +33,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
 
   /** The same with a choice of back end, and of the precision of the CPU's. */
   public FineTuningEngine(TransformerConfig config, BackendKind kind, Precision precision) {
-    this(
-        config,
-        open(config, kind, precision),
-        keptActivations(config, kind));
+    this(config, open(config, kind, precision), keptActivations(config, kind));
   }
 
   /**

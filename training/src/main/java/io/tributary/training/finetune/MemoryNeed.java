@@ -1,14 +1,13 @@
 package io.tributary.training.finetune;
 
-import io.tributary.training.backend.KeyValueCache;
-import io.tributary.training.backend.BackendKind;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.pretrained.StoredTypes;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -145,7 +144,9 @@ public record MemoryNeed(
         "generating %d texts of %d tokens with %s".formatted(texts, tokens, model.base()),
         model,
         StoredTypes.of(model),
-Engine.of(BackendKind.ofProcess()), KeptActivations.NONE, 3,
+        Engine.of(BackendKind.ofProcess()),
+        KeptActivations.NONE,
+        3,
         cache);
   }
 
@@ -190,7 +191,8 @@ Engine.of(BackendKind.ofProcess()), KeptActivations.NONE, 3,
       TransformerConfig model,
       StoredTypes base,
       Engine engine,
- KeptActivations kept,      int heapCopies,
+      KeptActivations kept,
+      int heapCopies,
       long moreValues) {
     // Only bfloat16 is held as it is stored: float16 is widened.
     long baseBytes = base.bytes() + base.float16() * Short.BYTES;

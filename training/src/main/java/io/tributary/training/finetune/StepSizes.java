@@ -91,7 +91,8 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
           case ALL -> model.layers() * block;
         };
     // Four blocks more stand for the gradients of activations, shared keys, and both ends.
-    long values = rows * (ofBlocks + 4 * block + lora) + Math.min(rows, logitRows()) * answers(model);
+    long values =
+        rows * (ofBlocks + 4 * block + lora) + Math.min(rows, logitRows()) * answers(model);
     return switch (backend) {
       case CPU ->
           values + 2L * ROW_STEP * Runtime.getRuntime().availableProcessors() * (rows + ROW_STEP);

@@ -1,6 +1,5 @@
 package io.tributary.training.jobs;
 
-import io.tributary.training.backend.BackendKind;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
@@ -11,6 +10,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.GpuCard;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.finetune.MemoryNeed.Engine;
 import io.tributary.training.hub.Hub;

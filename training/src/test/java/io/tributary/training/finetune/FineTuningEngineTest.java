@@ -1,6 +1,5 @@
 package io.tributary.training.finetune;
 
-import io.tributary.training.pretrained.StoredTypes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -29,6 +28,7 @@ import io.tributary.training.kernels.Simd;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
 import io.tributary.training.pretrained.PretrainedModel;
+import io.tributary.training.pretrained.StoredTypes;
 import io.tributary.training.pretrained.TinyCheckpoints;
 import io.tributary.training.samediff.SameDiffDecoder;
 import io.tributary.training.samediff.SameDiffEngine;

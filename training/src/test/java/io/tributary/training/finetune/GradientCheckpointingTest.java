@@ -13,7 +13,9 @@ import io.tributary.training.backend.cpu.CpuBackend;
 import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.finetune.MemoryNeed.Engine;
 import io.tributary.training.pretrained.FamilyCheckpoints;
+import io.tributary.training.pretrained.StoredTypes;
 import io.tributary.training.pretrained.TinyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -90,6 +92,21 @@ class GradientCheckpointingTest {
     assertThat(all.subList(all.size() / 2, all.size()).toArray(float[][]::new))
         .isNotEmpty()
         .isDeepEqualTo(all.subList(0, all.size() / 2).toArray(float[][]::new));
+  }
+
+  @Test
+  void activationsAreRecomputedOnlyWhenTheyWouldNotFit() {
+    TransformerConfig config = cases.model("llama", LORA, "");
+    StoredTypes types = StoredTypes.of(config);
+    long keeping = MemoryNeed.of(config, types, Engine.ND4J_GPU, Long.MAX_VALUE).gpuBytes();
+    assertThat(MemoryNeed.keptActivations(config, types, Engine.ND4J_GPU, keeping))
+        .isEqualTo(KeptActivations.ALL);
+    assertThat(MemoryNeed.keptActivations(config, types, Engine.ND4J_GPU, keeping - 1))
+        .isEqualTo(KeptActivations.BLOCK_INPUTS);
+    MemoryNeed recomputing = MemoryNeed.of(config, types, Engine.ND4J_GPU, keeping - 1);
+    assertThat(recomputing.objection()).isEmpty();
+    assertThat(recomputing.onGpuOf(recomputing.gpuBytes() - 1).objection().orElseThrow())
+        .contains("the GPU has");
   }
 
   @Test

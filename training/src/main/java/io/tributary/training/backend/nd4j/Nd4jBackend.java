@@ -1,6 +1,5 @@
 package io.tributary.training.backend.nd4j;
 
-import org.nd4j.nativeblas.NativeOpsHolder;
 import static io.tributary.training.backend.nd4j.Nd4jTensor.array;
 
 import io.tributary.common.model.TransformerConfig;
@@ -25,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.nd4j.linalg.api.buffer.DataType;
 import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.factory.Nd4j;
+import org.nd4j.nativeblas.NativeOpsHolder;
 
 /** The operations in ND4J, on whichever device its build uses. Every tensor is an ND4J array. */
 public final class Nd4jBackend implements Backend {
