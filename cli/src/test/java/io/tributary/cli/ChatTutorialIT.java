@@ -27,6 +27,7 @@ class ChatTutorialIT {
     String said =
         new Tutorial("fine-tune-a-model")
             .replacing("rounds: 8", "rounds: 1")
+            .with("TRIBUTARY_JAVA_OPTS", "") // a real model is slow without the optimizing compiler
             .with("PATH", System.getenv("PATH") + ":" + llamaCpp)
             .with("LLAMA_ARG_THREADS", "1")
             .with("LLAMA_ARG_CACHE_TYPE_K", "f32")

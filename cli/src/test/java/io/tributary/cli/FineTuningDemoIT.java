@@ -29,6 +29,7 @@ class FineTuningDemoIT {
   @TempDir Path directory;
 
   @Test
+  @Tag("release")
   void aLongThrottleLeadsToTheTinyTransformer() throws Exception {
     HttpServer hub =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

@@ -131,6 +131,7 @@ class SimulateIT {
   }
 
   @Test
+  @Tag("release")
   void aStudyIsWorkedThroughThoughOneOfItsProcessesIsKilled() throws Exception {
     Path study = Files.createDirectory(directory.resolve("study"));
     List<String> names = List.of("a", "b", "c");

@@ -73,6 +73,7 @@ class SpamDemoIT {
 
   @Test
   @Tag("slow")
+  @Tag("release")
   void learnsAcrossSitesThatSeeOneKindEach() throws Exception {
     learns("--model", jar().toString());
   }

@@ -131,6 +131,7 @@ class TrainersIT {
   }
 
   @Test
+  @Tag("release")
   void aSiteWithNumPyAndOneWithDl4jLearnTogether() throws Exception {
     learnTogether(process(python("numpy"), "numpy_mlp.py"), "numpy_mlp");
   }

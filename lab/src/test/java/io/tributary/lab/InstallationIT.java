@@ -42,6 +42,7 @@ class InstallationIT {
   }
 
   @Test
+  @Tag("release")
   void theArchiveRunsTheDemo() throws Exception {
     sh(
         """
@@ -63,6 +64,7 @@ class InstallationIT {
   }
 
   @Test
+  @Tag("release")
   void whatPipBuildsFromGitRunsTheDemo() throws Exception {
     assumeTrue(Files.exists(ROOT.resolve(".git")), "needs a clone");
     sh("pip install --no-index \"git+" + ROOT.toUri() + "\"");

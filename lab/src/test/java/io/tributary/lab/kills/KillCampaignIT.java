@@ -78,6 +78,7 @@ class KillCampaignIT {
   }
 
   @Test
+  @Tag("release")
   void processesKilledInTheMiddleOfARoundPublishTheSameBits() throws Exception {
     int rounds = 6;
     String calm = KillCampaign.calmDigest(rounds, KillCampaign.WIDTH);

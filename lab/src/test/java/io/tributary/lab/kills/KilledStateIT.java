@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Kills as in {@link KillCampaignIT}, in jobs that have more to lose than a model: a privacy
@@ -200,15 +201,24 @@ class KilledStateIT {
       textBlock =
           """
   ''|algorithm: {name: scaffold, sites: 3};update: {encoding: int8}
-  ''|algorithm: {name: feddyn, sites: 3};update: {encoding: top-k}
-  ''|algorithm: {name: ditto}
   'personal: ["*.bias"], '|algorithm: {name: fednova}
-  ''|algorithm: {name: q-fedavg}
   """)
   void anAlgorithmWithStateOrNotesEndsWithTheSameBitsAtEverySite(String personal, String lines)
       throws Exception {
     int rounds = 2 * killsOfEachAlgorithm() + 2;
     endsWithTheSameBitsAtEverySite(jobWith(rounds, personal, lines));
+  }
+
+  @ParameterizedTest
+  @Tag("release")
+  @ValueSource(
+      strings = {
+        "algorithm: {name: feddyn, sites: 3};update: {encoding: top-k}",
+        "algorithm: {name: ditto}",
+        "algorithm: {name: q-fedavg}"
+      })
+  void soDoTheOtherAlgorithms(String lines) throws Exception {
+    anAlgorithmWithStateOrNotesEndsWithTheSameBitsAtEverySite("", lines);
   }
 
   @Test

@@ -123,6 +123,7 @@ class SparkIT {
   }
 
   @Test
+  @Tag("release")
   void noClusterAndNoFaultChangesABit() throws Exception {
     Files.writeString(
         directory.resolve("job.yaml"),
