@@ -1,7 +1,14 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.client.process.PretrainedEngines;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.InitialWeights;
@@ -10,15 +17,21 @@ import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.training.jobs.JobFiles;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** Jobs with {@code model.from} over TLS, by the commands that people give. */
 @Timeout(300)
@@ -106,6 +119,101 @@ class FineTuningTest extends ExampleFederation {
         .isEqualTo(first.heldOutLossFinal());
     closeAll();
     assertThat(transfers("north")).isEqualTo(1);
+  }
+
+  @Test
+  void sitesWithDifferentBackEndsTrainOneJobAndNameThemInTheirLogs() throws Exception {
+    change("north.yaml", "training: \\{", "training: {backend: nd4j, ");
+    Logger engines = (Logger) LoggerFactory.getLogger(PretrainedEngines.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    Level before = engines.getLevel();
+    log.start();
+    engines.setLevel(Level.INFO);
+    engines.addAppender(log);
+    JobSummary mixed;
+    try {
+      start("north", "south");
+      mixed = submit("first", FED);
+    } finally {
+      engines.detachAppender(log);
+      engines.setLevel(before);
+    }
+    assertThat(mixed.outcome()).as(mixed.reason()).isEqualTo("completed");
+    assertThat(log.list)
+        .map(ILoggingEvent::getFormattedMessage)
+        .anyMatch(line -> line.contains("backend=nd4j"))
+        .anyMatch(line -> line.contains("backend=cpu"));
+
+    Path sites = Files.createDirectory(directory.resolve("sites"));
+    for (String file : List.of("north.csv", "south.csv")) {
+      Files.copy(directory.resolve(file), sites.resolve(file));
+    }
+    JsonNode onCpu = json("simulate --job ~job.yaml --data ~sites --label topic");
+    assertThat(onCpu.path("backend").asText()).isEqualTo("cpu");
+    assertThat(mixed.modelDigest()).isNotEqualTo(onCpu.path("modelDigest").asText());
+    assertThat(mixed.heldOutLossFinal())
+        .isCloseTo(onCpu.path("finalLoss").asDouble(), within(1e-4));
+  }
+
+  private <T> T onBackend(String name, Callable<T> command) throws Exception {
+    System.setProperty("tributary.backend", name);
+    try {
+      return command.call();
+    } finally {
+      System.clearProperty("tributary.backend");
+    }
+  }
+
+  @Test
+  void simulatingWithDpSgdPredictingAndGeneratingWorkOnNd4j() throws Exception {
+    Path sites = Files.createDirectory(directory.resolve("sites"));
+    for (String file : List.of("north.csv", "south.csv")) {
+      Files.copy(directory.resolve(file), sites.resolve(file));
+    }
+    job("private", 2, ", privacy: {protect: record, epsilon: 8, delta: 1.0e-5}");
+    change("job.yaml", "classes:", "held-out-share: 0.5, classes:");
+    String simulate = "simulate --job ~job.yaml --data ~sites --label topic --out ~run";
+    assertThat(onBackend("cuda", () -> run(2, simulate)))
+        .contains("TRIBUTARY_BACKEND is cuda but must be cpu or nd4j");
+    assertThat(onBackend("nd4j", () -> json(simulate)).path("backend").asText()).isEqualTo("nd4j");
+    String predict = "predict --data ~new.csv --model ~run";
+    List<Double> expected = numbers(run(0, predict));
+    assertThat(numbers(onBackend("nd4j", () -> run(0, predict))))
+        .isNotEmpty()
+        .zipSatisfy(expected, (found, each) -> assertThat(found).isCloseTo(each, within(2e-3)));
+
+    Files.writeString(
+        directory.resolve("job.yaml"),
+        "{name: texts, rounds: 1, model: {from: tiny, context-length: 16}, local: {steps: 2}}");
+    Files.writeString(directory.resolve("notes.txt"), "The wound heals well. ".repeat(200));
+    onBackend(
+        "nd4j", () -> json("simulate --job ~job.yaml --data ~notes.txt --sites 2 --out ~texts"));
+    String generate =
+        "generate --model ~texts --prompt The --max-tokens 8 --temperature 0 --output json";
+    assertThat(onBackend("nd4j", () -> printedBy(generate)))
+        .contains("\"tokens\":8")
+        .isEqualTo(printedBy(generate));
+  }
+
+  /** {@code generate} writes its bytes past the command line's writer. */
+  private String printedBy(String command) {
+    PrintStream before = System.out;
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(bytes, true, StandardCharsets.UTF_8));
+    try {
+      run(0, command);
+    } finally {
+      System.setOut(before);
+    }
+    return bytes.toString(StandardCharsets.UTF_8).lines().reduce("", (a, b) -> b);
+  }
+
+  private static List<Double> numbers(String text) {
+    return Pattern.compile("0\\.\\d+")
+        .matcher(text)
+        .results()
+        .map(found -> Double.valueOf(found.group()))
+        .toList();
   }
 
   @Test
