@@ -11,13 +11,17 @@ sections:
   - title: Fine-tuning on a CPU
     runs:
       - name: finetune
-        seconds: 240
+        seconds: 300
         command: ./tributary bench finetune --threads 2 --float32-only --turns <3|1> --output json
         claims:
           - {claim: "LoRA on conversations, SmolLM2-135M-Instruct", value: chat.float32.2.timeRatio,
              ours: "{chat.float32.2.ours.tokensPerSecond} tokens/s", beside: "{chat.float32.2.peer.tokensPerSecond} ({chat.float32.2.peer.name})"}
           - {claim: "… peak memory", value: chat.float32.2.ours.peakBytes / chat.float32.2.peer.peakBytes,
              ours: "{chat.float32.2.ours.peakBytes / 1e6} MB", beside: "{chat.float32.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "LoRA on plain text, SmolLM2-135M-Instruct", value: plain.float32.2.timeRatio,
+             ours: "{plain.float32.2.ours.tokensPerSecond} tokens/s", beside: "{plain.float32.2.peer.tokensPerSecond} ({plain.float32.2.peer.name})"}
+          - {claim: "… our share of the machine's limit for matmul", value: plain.float32.2.shareOfLimit,
+             ours: "{plain.float32.2.ours.bestGflops} GFLOP/s at best", beside: "{plain.float32.2.peer.bestGflops} at best"}
           - {claim: "LoRA on short texts, MiniLM", value: texts.float32.2.timeRatio,
              ours: "{texts.float32.2.ours.tokensPerSecond} tokens/s", beside: "{texts.float32.2.peer.tokensPerSecond} ({texts.float32.2.peer.name})"}
           - {claim: "… peak memory", value: texts.float32.2.ours.peakBytes / texts.float32.2.peer.peakBytes,
@@ -41,6 +45,13 @@ sections:
              ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
           - {claim: "… bytes up (and down, ours with the base model)", value: ours.upBytes / peer.upBytes,
              ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
+
+      - name: host-share
+        seconds: 60
+        command: lab/cuda/host-share
+        claims:
+          - {claim: "The host's share of a step on the back end nd4j, 2,048 tokens", value: share,
+             ours: "{hostSeconds} s", beside: "{cpuSeconds} s (the whole step on the back end cpu)"}
     notes: |
       The ratio is our time, memory or bytes divided by the peer's: below 1 we need less. All rows are in float32, and steps use two threads.
       The speed of bfloat16 and of GPUs is not measured. [How good the models get](reference/fine-tuning-quality.md) has a page of its own.
@@ -58,6 +69,8 @@ sections:
       - [lab/claims.yaml](../lab/claims.yaml) has each run's command, and this text. Nobody types a figure here. A shared machine's speed moves by a third, so trust ratios within one run.
       - **Steps.** Each side is a process of its own. They take turns on the same batches of Shakespeare's speeches, or of your files. Two turns warm up. Tokens are counted without padding.
         LoRA has rank 8 on all linear layers. Our query, key and value share one matrix A, so we train and send fewer values. We compute the common beginning of conversations once.
+        In plain text every token has a target, so nothing is skipped. Our share of the limit counts only the base's large matmuls as work.
+      - **The host's share** is what no GPU can speed up. It is the whole step on the back end nd4j of a model with SmolLM2's 30 layers, one head and a width of 4, so it is an upper bound for one head.
       - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed. It runs eagerly, without `torch.compile`.
         Opacus uses its hooks, on a batch of 64 in four parts of like length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
       - **The whole job** counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours has mutual TLS, writes its ledger, and sends the base model.

@@ -72,6 +72,12 @@ final class BenchFinetuneCommand extends Benchmark {
   private Path chat;
 
   @Option(
+      names = "--plain",
+      paramLabel = "FILE",
+      description = "Plain text for the chat model. Default: Shakespeare's speeches.")
+  private Path plain;
+
+  @Option(
       names = "--texts",
       paramLabel = "FILE",
       description = "CSV with the columns text and label. Default: Shakespeare's speeches.")
@@ -96,6 +102,9 @@ final class BenchFinetuneCommand extends Benchmark {
               chatModel,
               (chat == null ? PlayData.conversations(directory) : chat).toString(),
               false);
+      Material text =
+          new Material(
+              chatModel, (plain == null ? PlayData.plainText(directory) : plain).toString(), false);
       Material labelled =
           new Material(
               textModel,
@@ -112,9 +121,9 @@ final class BenchFinetuneCommand extends Benchmark {
           "of limit");
       for (Workload workload : workloads) {
         LiveLine.show(workload + ": reads model and data");
-        StepComparison steps =
-            new StepComparison(
-                workload, workload.classifies() ? labelled : talks, turns, directory);
+        Material material =
+            workload.classifies() ? labelled : workload == Workload.PLAIN ? text : talks;
+        StepComparison steps = new StepComparison(workload, material, turns, directory);
         ObjectNode own = results.putObject(workload.toString());
         compare(workload, steps, Precision.FLOAT32, own);
         if (!float32Only && workload != Workload.DP_SGD && workload != Workload.GENERATE) {

@@ -17,10 +17,11 @@ import java.util.Map;
  * A model, and a site's data for it.
  *
  * @param model as in {@code model.from}
- * @param file JSON Lines with {@code messages}, or CSV with {@code text} and {@code label}
+ * @param file JSON Lines with {@code messages}, plain text, or CSV with {@code text} and {@code
+ *     label}
  */
 public record Material(String model, String file, boolean labelled) {
-  /** The default for conversations. */
+  /** The default for conversations and plain text. */
   public static final String CHAT_MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct";
 
   /** The default for labelled texts. */

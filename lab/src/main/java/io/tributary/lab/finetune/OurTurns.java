@@ -62,7 +62,7 @@ public final class OurTurns {
     switch (plan.workload()) {
       case GENERATE -> generate();
       case DP_SGD -> trainPrivately();
-      case CHAT, TEXTS, FULL ->
+      case CHAT, PLAIN, TEXTS, FULL ->
           byTurns(
               turn ->
                   weights =

@@ -152,7 +152,7 @@ record Plan(
         switch (workload) {
           case GENERATE -> 1;
           case FULL -> 3;
-          case CHAT, TEXTS, DP_SGD -> 2;
+          case CHAT, PLAIN, TEXTS, DP_SGD -> 2;
         };
     return 2.0
         * passes

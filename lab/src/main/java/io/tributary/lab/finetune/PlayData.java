@@ -49,6 +49,12 @@ public final class PlayData {
     return Files.write(directory.resolve("chat.jsonl"), lines);
   }
 
+  /** Writes the longer speeches as one text. */
+  public static Path plainText(Path directory) throws IOException {
+    return Files.write(
+        directory.resolve("plain.txt"), speeches(150, 700).stream().map(Speech::text).toList());
+  }
+
   /**
    * Writes short speeches, labelled by whether they ask something, dealt out to a file for each
    * site.

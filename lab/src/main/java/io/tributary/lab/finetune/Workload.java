@@ -7,6 +7,8 @@ import java.util.Locale;
 public enum Workload {
   /** LoRA on conversations. */
   CHAT(4, 1),
+  /** LoRA on plain text: every token has a target, so nothing can be skipped. */
+  PLAIN(2, 1),
   /** LoRA on short texts of uneven length. */
   TEXTS(16, 10),
   /** Full fine-tuning on those texts. */
@@ -24,9 +26,9 @@ public enum Workload {
     this.steps = steps;
   }
 
-  /** Whether it reads labelled texts, and not conversations. */
+  /** Whether it reads labelled texts, and not conversations or plain text. */
   public boolean classifies() {
-    return this != CHAT && this != GENERATE;
+    return this != CHAT && this != PLAIN && this != GENERATE;
   }
 
   @JsonValue
