@@ -16,11 +16,16 @@ public interface Backend extends AutoCloseable {
 
   // Memory.
 
-  /** Names where its tensors live. Back ends with the same name can read each other's tensors. */
+  /** Names where and how its weights lie. Back ends with the same name can share them. */
   String device();
 
   /** A tensor with undefined values, which the caller frees. */
   Tensor allocate(int rows, int columns, boolean bfloat16);
+
+  /** The same for a weight that is written once, and may be packed for matmul. */
+  default Tensor allocateFrozen(int rows, int columns, boolean bfloat16) {
+    return allocate(rows, columns, bfloat16);
+  }
 
   /** A tensor with undefined values, which is valid until its name is asked for again. */
   Tensor scratch(String name, int rows, int columns);

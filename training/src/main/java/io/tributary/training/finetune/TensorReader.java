@@ -42,9 +42,10 @@ final class TensorReader {
     int columns = tensor.shape().get(tensor.shape().size() - 1);
     int rows = tensor.size() / columns;
     Tensor value =
-        transposed
-            ? backend.allocate(/* rows= */ columns, /* columns= */ rows, bfloat16)
-            : backend.allocate(rows, columns, bfloat16);
+        trained
+            ? backend.allocate(rows, columns, bfloat16)
+            : backend.allocateFrozen(
+                transposed ? columns : rows, transposed ? rows : columns, bfloat16);
     try {
       for (Part part : parts) {
         Tensor into =

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Mixed precision: both factors of a product with a layer's matrix are rounded to bfloat16, and the
  * sums are float32. Adapters, attention and all else stay float32.
+ *
+ * <p>Operands and result are dense, because oneDNN's kernel for AMX and AVX512-BF16 takes no
+ * others, and it would silently choose an older one.
  */
 final class Bfloat16Matmuls implements Matmuls {
   private static final int BLOCK = 1_536;
@@ -15,9 +18,9 @@ final class Bfloat16Matmuls implements Matmuls {
   /** Tokens are padded to a multiple of this, because oneDNN writes code for each shape. */
   private static final int STEP = 16;
 
-  private static final Staging FIRST = new Staging(true);
-  private static final Staging SECOND = new Staging(true);
-  private static final Staging RESULT = new Staging(false);
+  private static final Staging FIRST = Staging.dense(/* bfloat16= */ true);
+  private static final Staging SECOND = Staging.dense(/* bfloat16= */ true);
+  private static final Staging RESULT = Staging.dense(/* bfloat16= */ false);
   private final Matmuls plain;
   private final BiConsumer<Term, Matrix> rounded;
 
@@ -67,7 +70,7 @@ final class Bfloat16Matmuls implements Matmuls {
       Matrix b =
           overTokens
               ? padded(part.b(), SECOND)
-              : part.b().isBfloat16() ? part.b() : SECOND.copy(part.b());
+              : part.b().isBfloat16() && part.b().isDense() ? part.b() : SECOND.copy(part.b());
       Matrix product = RESULT.take(overTokens ? c.rows : a.rows, c.columns);
       rounded.accept(new Term(a, b, term.transpose(), 1), product);
       if (accumulate || first > 0) {

@@ -1,6 +1,8 @@
 package io.tributary.training.backend.cpu;
 
 import io.tributary.training.backend.Transpose;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Matmuls by a BLAS. What is not float32 in native memory is laid out so, in blocks that stay in
@@ -10,13 +12,42 @@ final class BlasMatmuls implements Matmuls {
   private static final int BLOCK_ROWS = 192;
   private static final int BLOCK_COLUMNS = 2_048;
   private static final int NARROW = 64;
-  private static final Staging FIRST = new Staging(false);
-  private static final Staging SECOND = new Staging(false);
-  private static final Staging RESULT = new Staging(false);
+  private static final Staging FIRST = Staging.ofFloats();
+  private static final Staging SECOND = Staging.ofFloats();
+  private static final Staging RESULT = Staging.ofFloats();
   private final Blas blas;
 
   BlasMatmuls(Blas blas) {
     this.blas = blas;
+  }
+
+  /** With a packed weight, a block of the result gets all its terms while it is in the cache. */
+  @Override
+  public void layer(List<Term> terms, @Nullable Matrix start, Matrix c) {
+    if (terms.isEmpty() || !terms.get(0).b().isPacked()) {
+      Matmuls.super.layer(terms, start, c);
+      return;
+    }
+    terms.forEach(term -> term.requireFitting(c));
+    terms.get(0).split(c, (row, column, part) -> sum(terms, start, c, row, column, part));
+  }
+
+  private void sum(
+      List<Term> terms, @Nullable Matrix start, Matrix c, int row, int column, Matrix part) {
+    for (int left = column, end = column + part.columns; left < end; ) {
+      int width = Math.min(end - left, Tiles.EDGE - left % Tiles.EDGE);
+      Matrix block = part.columns(left - column, width);
+      if (start != null && start != c) {
+        block.fill(start.columns(left, width).row(0));
+      }
+      boolean accumulate = start != null;
+      for (Term whole : terms) {
+        Term term = whole.rows(row, part.rows).columns(left, width);
+        small(term.a(), term.b(), term.transpose(), term.scale(), accumulate, block);
+        accumulate = true;
+      }
+      left += width;
+    }
   }
 
   @Override
@@ -68,6 +99,10 @@ final class BlasMatmuls implements Matmuls {
   }
 
   private static void inBlocks(Matrix matrix, Matrix.BlockWork work) {
-    matrix.inBlocks(matrix.columns <= NARROW ? BLOCK_COLUMNS : BLOCK_ROWS, BLOCK_COLUMNS, work);
+    if (matrix.isPacked()) {
+      matrix.inTiles(work);
+    } else {
+      matrix.inBlocks(matrix.columns <= NARROW ? BLOCK_COLUMNS : BLOCK_ROWS, BLOCK_COLUMNS, work);
+    }
   }
 }

@@ -26,11 +26,14 @@ public final class CpuBackend implements Backend, RecordPacking {
   private final CpuParameters parameters;
   private final RotaryAngles angles;
   private final ScratchMatrices scratch = new ScratchMatrices();
+  private final boolean packs;
   private Matmuls matmuls;
 
   CpuBackend(TransformerConfig config, Matmuls matmuls, boolean generates) {
     this.config = config;
     this.matmuls = matmuls;
+    // Generation streams whole rows, and oneDNN packs the operands of bfloat16 itself.
+    this.packs = !generates && matmuls instanceof BlasMatmuls;
     this.parameters = new CpuParameters(generates);
     this.angles = new RotaryAngles(config);
   }
@@ -52,12 +55,19 @@ public final class CpuBackend implements Backend, RecordPacking {
 
   @Override
   public String device() {
-    return "cpu";
+    return packs ? "cpu, packed" : "cpu";
   }
 
   @Override
   public Tensor allocate(int rows, int columns, boolean bfloat16) {
     return Matrix.allocate(rows, columns, bfloat16);
+  }
+
+  @Override
+  public Tensor allocateFrozen(int rows, int columns, boolean bfloat16) {
+    return packs && rows > 1
+        ? Matrix.packed(rows, columns, bfloat16)
+        : allocate(rows, columns, bfloat16);
   }
 
   @Override

@@ -51,14 +51,21 @@ final class Matrix implements Tensor {
         values, unaligned / (bfloat16 ? Short.BYTES : Float.BYTES), rows, columns, stride);
   }
 
+  /** A frozen weight in {@link Tiles}, with undefined values. */
+  static Matrix packed(int rows, int columns, boolean bfloat16) {
+    Checks.range("the number of values in a matrix", (long) rows * columns, 1, MAX_VALUES);
+    Matrix memory = allocate(1, rows * columns, bfloat16);
+    return new Matrix(
+        new Tiles(memory.values, memory.offset, rows, columns), 0, rows, columns, columns);
+  }
+
   /** Rows that lie a high power of two apart would push each other out of the cache. */
   static int stride(int columns) {
     return columns % 128 == 0 ? columns + LINE : columns;
   }
 
   /** The memory of this single row in another shape. */
-  Matrix shaped(int height, int width) {
-    int step = isBfloat16() ? width : stride(width);
+  Matrix shaped(int height, int width, int step) {
     Objects.checkFromIndexSize(0, height * step, columns);
     return new Matrix(values, offset, height, width, step);
   }
@@ -86,6 +93,15 @@ final class Matrix implements Tensor {
   /** Whether a BLAS can use it in place. */
   boolean isNativeFloat() {
     return values instanceof Storage.Floats;
+  }
+
+  boolean isPacked() {
+    return values instanceof Tiles;
+  }
+
+  /** Whether there is no gap between its rows. */
+  boolean isDense() {
+    return stride == columns;
   }
 
   boolean isBfloat16() {
@@ -140,6 +156,26 @@ final class Matrix implements Tensor {
             rows(row, Math.min(height, rows - row))
                 .columns(column, Math.min(width, columns - column)));
       }
+    }
+  }
+
+  /** Goes through the parts of a packed matrix that lie in one tile each, as plain matrices. */
+  void inTiles(BlockWork work) {
+    Tiles tiles = (Tiles) values;
+    int top = offset / stride;
+    int left = offset % stride;
+    for (int row = 0; row < rows; ) {
+      int height = Math.min(rows - row, Tiles.EDGE - (top + row) % Tiles.EDGE);
+      for (int column = 0; column < columns; ) {
+        int width = Math.min(columns - column, Tiles.EDGE - (left + column) % Tiles.EDGE);
+        int place = tiles.place(top + row, left + column);
+        work.accept(
+            row,
+            column,
+            new Matrix(tiles.packed(), place, height, width, tiles.width(left + column)));
+        column += width;
+      }
+      row += height;
     }
   }
 

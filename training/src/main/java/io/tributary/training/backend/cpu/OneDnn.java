@@ -50,6 +50,11 @@ final class OneDnn {
     }
   }
 
+  /** With AVX-512 it multiplies bfloat16 too, but slowly: it emulates the instructions. */
+  static boolean takesBfloat16() {
+    return has(dnnl.dnnl_cpu_isa_avx512_core);
+  }
+
   private static boolean has(int instructions) {
     return (dnnl.dnnl_get_effective_cpu_isa() & instructions) == instructions;
   }

@@ -5,27 +5,39 @@ package io.tributary.training.backend.cpu;
  */
 final class Staging {
   private final boolean bfloat16;
+  private final boolean dense;
 
   @SuppressWarnings("ThreadLocalUsage") // all instances are constants
   private final ThreadLocal<Matrix> memory = new ThreadLocal<>();
 
-  Staging(boolean bfloat16) {
+  private Staging(boolean bfloat16, boolean dense) {
     this.bfloat16 = bfloat16;
+    this.dense = dense;
+  }
+
+  /** For float32 blocks, whose rows are spaced for the cache. */
+  static Staging ofFloats() {
+    return new Staging(/* bfloat16= */ false, /* dense= */ false);
+  }
+
+  /** For blocks without any gap between their rows. */
+  static Staging dense(boolean bfloat16) {
+    return new Staging(bfloat16, /* dense= */ true);
   }
 
   /** Valid until this thread's next call; its values are undefined. */
   Matrix take(int rows, int columns) {
     Matrix known = memory.get();
-    int size = rows * Matrix.stride(columns);
-    if (known == null || known.columns < size) {
-      Matrix larger = Matrix.allocate(1, size, bfloat16);
+    int stride = dense ? columns : Matrix.stride(columns);
+    if (known == null || known.columns < rows * stride) {
+      Matrix larger = Matrix.allocate(1, rows * stride, bfloat16);
       memory.set(larger);
       if (known != null) {
         known.free();
       }
       known = larger;
     }
-    return known.shaped(rows, columns);
+    return known.shaped(rows, columns, stride);
   }
 
   Matrix copy(Matrix block) {

@@ -13,7 +13,8 @@ import org.bytedeco.javacpp.ShortPointer;
  * Where the values of a {@link Matrix} lie. They are read and written as float32, a stretch at a
  * time.
  */
-sealed interface Storage {
+sealed interface Storage
+    permits Storage.Floats, Storage.Bfloats, Storage.Borrowed, Storage.Changed, Tiles {
   void get(int first, float[] into, int at, int count);
 
   void put(int first, float[] from, int at, int count);
@@ -24,6 +25,12 @@ sealed interface Storage {
       to.put(at, array.values, first, count);
     } else if (to instanceof Borrowed array) {
       from.get(first, array.values, at, count);
+    } else if (from instanceof Bfloats source && to instanceof Bfloats target) {
+      target.values[NativeWindows.window(at)].put(
+          NativeWindows.index(at),
+          source.values[NativeWindows.window(first)],
+          NativeWindows.index(first),
+          count);
     } else {
       from.get(first, spare, 0, count);
       to.put(at, spare, 0, count);

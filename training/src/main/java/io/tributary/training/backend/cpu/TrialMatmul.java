@@ -25,25 +25,26 @@ final class TrialMatmul {
   }
 
   /**
-   * Whether a multiplier of bfloat16 agrees with the emulation: for each transpose, on whole
-   * matrices and blocks, with odd sizes too.
+   * Whether a multiplier of bfloat16 agrees with the emulation: for each transpose, on dense
+   * matrices, with odd sizes too.
    */
   static boolean roundsRightly(BiConsumer<Matmuls.Term, Matrix> multiplier) {
     Random random = new Random(1);
-    Matrix a = Matrix.allocate(SIZE, SIZE, true);
-    Matrix b = Matrix.allocate(SIZE, SIZE, true);
-    Matrix c = Matrix.allocate(SIZE, SIZE);
-    draw(a, random);
-    draw(b, random);
+    Matrix a = Matrix.allocate(1, SIZE * SIZE, true);
+    Matrix b = Matrix.allocate(1, SIZE * SIZE, true);
+    Matrix c = Matrix.allocate(1, SIZE * SIZE);
+    draw(a.shaped(SIZE, SIZE, SIZE), random);
+    draw(b.shaped(SIZE, SIZE, SIZE), random);
     Matmuls plain = Matmuls.open();
     try {
       for (Transpose transpose : Transpose.values()) {
         for (int size : new int[] {SIZE, 37, 1}) {
-          Matmuls.Term term =
-              new Matmuls.Term(a, b, transpose, 1)
-                  .columns(SIZE - size, size)
-                  .part(SIZE - size, size);
-          Matrix block = c.columns(0, size);
+          Matrix left =
+              transpose == Transpose.FIRST
+                  ? a.shaped(size, SIZE, SIZE)
+                  : a.shaped(SIZE, size, size);
+          Matmuls.Term term = new Matmuls.Term(left, b.shaped(size, size, size), transpose, 1);
+          Matrix block = c.shaped(SIZE, size, size);
           plain.small(term.a(), term.b(), transpose, 1, false, block);
           float[][] expected = block.toRows();
           multiplier.accept(term, block.clear());

@@ -1,6 +1,7 @@
 package io.tributary.training.backend.cpu;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.training.backend.Transpose;
@@ -20,13 +21,25 @@ import org.junit.jupiter.api.Test;
  */
 class MatmulsTest {
   private static final int[][] SIZES = {
-    {1, 64, 203}, {3, 7, 5}, {270, 5, 260}, {5, 2_100, 9}, {7, 3, 2_100}, {18, 200, 128}
+    {1, 64, 203},
+    {3, 7, 5},
+    {270, 5, 260},
+    {5, 2_100, 9},
+    {7, 3, 2_100},
+    {18, 200, 128},
+    {3, 590, 601}
   };
   private final Random random = new Random(1);
 
   private Matrix draw(int height, int width, boolean transposed, boolean bfloat16) {
+    return draw(height, width, transposed, bfloat16, /* packed= */ false);
+  }
+
+  private Matrix draw(int height, int width, boolean transposed, boolean bfloat16, boolean packed) {
+    int rows = transposed ? width : height;
+    int columns = transposed ? height : width;
     Matrix matrix =
-        Matrix.allocate(transposed ? width : height, transposed ? height : width, bfloat16);
+        packed ? Matrix.packed(rows, columns, bfloat16) : Matrix.allocate(rows, columns, bfloat16);
     float[] values = new float[height * width];
     for (int i = 0; i < values.length; i++) {
       values[i] = random.nextFloat() - 0.5f;
@@ -42,11 +55,15 @@ class MatmulsTest {
   }
 
   private void check(Matmuls matmuls, DoubleUnaryOperator rounding) {
+    check(matmuls, rounding, /* packed= */ false);
+  }
+
+  private void check(Matmuls matmuls, DoubleUnaryOperator rounding, boolean packed) {
     for (int[] size : SIZES) {
       for (Transpose transpose : Transpose.values()) {
         for (boolean compact : new boolean[] {false, true}) {
           Matrix a = draw(size[0], size[1], transpose == Transpose.FIRST, false);
-          Matrix b = draw(size[1], size[2], transpose == Transpose.SECOND, compact);
+          Matrix b = draw(size[1], size[2], transpose == Transpose.SECOND, compact, packed);
           Matrix c = draw(size[0], size[2], false, false);
           float[][] left = transpose == Transpose.FIRST ? a.toColumns() : a.toRows();
           float[][] right = transpose == Transpose.SECOND ? b.toRows() : b.toColumns();
@@ -83,6 +100,8 @@ class MatmulsTest {
             List.of(library, new RowwiseMatmuls(library), new DecodingMatmuls(library))) {
           check(each, value -> value);
         }
+        check(library, value -> value, /* packed= */ true);
+        check(new RowwiseMatmuls(library), value -> value, /* packed= */ true);
       }
     } finally {
       ComputeThreads.useInJava(1);
@@ -95,8 +114,8 @@ class MatmulsTest {
   }
 
   private static Matrix widened(Matrix matrix) {
-    return Matrix.allocate(matrix.rows, matrix.columns + 3)
-        .columns(3, matrix.columns)
+    return Matrix.allocate(1, matrix.rows * matrix.columns)
+        .shaped(matrix.rows, matrix.columns, matrix.columns)
         .assign(matrix);
   }
 
@@ -116,6 +135,52 @@ class MatmulsTest {
     check(new Bfloat16Matmuls(Matmuls.open(), matmul), MatmulsTest::rounded);
     assertThat(TrialMatmul.roundsRightly(matmul)).isTrue();
     assertThat(Processor.hasBfloat16()).isEqualTo(OneDnn.hasBfloat16());
+  }
+
+  /** oneDNN's fast kernel for bfloat16 takes no others. */
+  @Test
+  void bfloat16PassesOnlyDenseMatricesOnAnyNumberOfThreads() {
+    Matmuls plain = Matmuls.open();
+    BiConsumer<Term, Matrix> matmul =
+        (term, c) -> {
+          assertThat(List.of(term.a(), term.b(), c)).allMatch(Matrix::isDense);
+          plain.small(term.a(), term.b(), term.transpose(), 1, false, c);
+        };
+    try {
+      ComputeThreads.useInJava(3);
+      check(new Bfloat16Matmuls(plain, matmul), MatmulsTest::rounded);
+    } finally {
+      ComputeThreads.useInJava(1);
+    }
+  }
+
+  @Test
+  void oneDnnsOwnBfloat16IsRightWhereverItIsEmulatedOrNative() {
+    assumeTrue(Processor.hasOneDnn() && OneDnn.takesBfloat16(), "the processor has no AVX-512");
+    check(new Bfloat16Matmuls(Matmuls.open(), OneDnn::matmul), MatmulsTest::rounded);
+    assertThat(TrialMatmul.roundsRightly(OneDnn::matmul)).isTrue();
+  }
+
+  @Test
+  void aPackedLayerAddsItsBiasAndLoraToEveryTile() {
+    Matrix x = draw(40, 300, false, false);
+    Matrix plain = draw(300, 700, true, true);
+    Matrix packed = Matrix.packed(700, 300, true).assign(plain);
+    Term lora =
+        new Term(draw(40, 8, false, false), draw(8, 700, false, false), Transpose.NEITHER, 1);
+    Matrix bias = draw(1, 700, false, false);
+    Matrix expected = Matrix.allocate(40, 700);
+    Matrix found = Matrix.allocate(40, 700);
+    Matmuls.open().layer(List.of(new Term(x, plain, Transpose.SECOND, 1), lora), bias, expected);
+    try {
+      ComputeThreads.useInJava(3);
+      Matmuls.open().layer(List.of(new Term(x, packed, Transpose.SECOND, 1), lora), bias, found);
+    } finally {
+      ComputeThreads.useInJava(1);
+    }
+    for (int row = 0; row < x.rows; row++) {
+      assertThat(found.row(row)).containsExactly(expected.row(row), within(1e-5f));
+    }
   }
 
   @Test
