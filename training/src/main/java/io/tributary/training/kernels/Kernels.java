@@ -1,5 +1,7 @@
 package io.tributary.training.kernels;
 
+import java.nio.ByteBuffer;
+
 /**
  * Loops that Java does not compute with vector instructions by itself. Any thread may call them.
  */
@@ -41,6 +43,9 @@ public interface Kernels {
   /** Computes x = e^((x − shift) · scale), with exponents cut to ±{@link #EDGE}. */
   void exp(float[] x, float shift, float scale, int n);
 
+  /** Rotates the pairs (at + i, at + half + i) by the angles, whose cosines come first. */
+  void rotate(float[] x, int at, float[] angles, float sign);
+
   /** Computes x = (x − shift) · scale. */
   void shiftAndScale(float[] x, float shift, float scale, int n);
 
@@ -49,6 +54,9 @@ public interface Kernels {
 
   /** From bfloat16, without loss. */
   void widen(short[] bits, float[] into, int at, int n);
+
+  /** The same within native memory; the places count bytes. */
+  void widen(ByteBuffer from, int first, ByteBuffer into, int at, int n);
 
   /** To the nearest bfloat16, and to the even one of two, as processors round. */
   void narrow(float[] values, int from, short[] bits, int n);

@@ -1,5 +1,7 @@
 package io.tributary.training.kernels;
 
+import java.nio.ByteBuffer;
+
 /** For any Java and processor, and for lengths that do not fill a vector. */
 class PlainKernels implements Kernels {
   @Override
@@ -132,6 +134,25 @@ class PlainKernels implements Kernels {
   public void widen(short[] bits, float[] into, int at, int n) {
     for (int i = 0; i < n; i++) {
       into[at + i] = widened(bits[i]);
+    }
+  }
+
+  @Override
+  public void widen(ByteBuffer from, int first, ByteBuffer into, int at, int n) {
+    for (int i = 0; i < n; i++) {
+      into.putInt(at + Float.BYTES * i, from.getShort(first + Short.BYTES * i) << 16);
+    }
+  }
+
+  @Override
+  public void rotate(float[] x, int at, float[] angles, float sign) {
+    int half = angles.length / 2;
+    for (int i = 0; i < half; i++) {
+      float a = x[at + i];
+      float b = x[at + half + i];
+      float sine = sign * angles[half + i];
+      x[at + i] = a * angles[i] - b * sine;
+      x[at + half + i] = b * angles[i] + a * sine;
     }
   }
 

@@ -7,11 +7,11 @@ import static jdk.incubator.vector.VectorOperators.LSHL;
 import static jdk.incubator.vector.VectorOperators.LSHR;
 import static jdk.incubator.vector.VectorOperators.S2I;
 
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.IntVector;
 import jdk.incubator.vector.ShortVector;
-import jdk.incubator.vector.VectorShape;
 import jdk.incubator.vector.VectorSpecies;
 
 /**
@@ -24,8 +24,7 @@ import jdk.incubator.vector.VectorSpecies;
 final class SimdKernels extends PlainKernels {
   private static final VectorSpecies<Float> FLOATS = FloatVector.SPECIES_PREFERRED;
   private static final VectorSpecies<Integer> INTS = IntVector.SPECIES_PREFERRED;
-  private static final VectorSpecies<Short> SHORTS =
-      VectorSpecies.of(short.class, VectorShape.forBitSize(FLOATS.vectorBitSize() / 2));
+  private static final VectorSpecies<Short> SHORTS = NativeVectors.SHORTS;
   private static final int LANES = FLOATS.length();
   private static final int WIDTH = 2 * LANES;
 
@@ -296,6 +295,43 @@ final class SimdKernels extends PlainKernels {
     }
     for (int i = whole; i < n; i++) {
       into[at + i] = widened(bits[i]);
+    }
+  }
+
+  @Override
+  public void widen(ByteBuffer from, int first, ByteBuffer into, int at, int n) {
+    int whole = n & -LANES;
+    try {
+      Object source = (Object) NativeVectors.VIEW.invokeExact(from);
+      Object target = (Object) NativeVectors.VIEW.invokeExact(into);
+      for (int i = 0; i < whole; i += LANES) {
+        ShortVector bits =
+            (ShortVector) NativeVectors.LOAD_SHORTS.invokeExact(source, first + Short.BYTES * i);
+        IntVector wide = ((IntVector) bits.convertShape(S2I, INTS, 0)).lanewise(LSHL, 16);
+        NativeVectors.STORE.invokeExact(wide, target, at + Float.BYTES * i);
+      }
+    } catch (RuntimeException | Error e) {
+      throw e;
+    } catch (Throwable e) {
+      throw new IllegalStateException("native memory cannot be copied", e);
+    }
+    super.widen(from, first + Short.BYTES * whole, into, at + Float.BYTES * whole, n - whole);
+  }
+
+  @Override
+  public void rotate(float[] x, int at, float[] angles, float sign) {
+    int half = angles.length / 2;
+    if (half % LANES != 0) {
+      super.rotate(x, at, angles, sign);
+      return;
+    }
+    for (int i = 0; i < half; i += LANES) {
+      FloatVector a = fromArray(FLOATS, x, at + i);
+      FloatVector b = fromArray(FLOATS, x, at + half + i);
+      FloatVector cosine = fromArray(FLOATS, angles, i);
+      FloatVector sine = fromArray(FLOATS, angles, half + i).mul(sign);
+      a.mul(cosine).sub(b.mul(sine)).intoArray(x, at + i);
+      b.mul(cosine).add(a.mul(sine)).intoArray(x, at + half + i);
     }
   }
 

@@ -3,6 +3,8 @@ package io.tributary.training.kernels;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -61,6 +63,40 @@ class KernelsTest {
         kernels.narrow(values, 0, bits, n);
         kernels.widen(bits, values, 0, n);
         assertThat(values).isEqualTo(Arrays.copyOf(wanted, n));
+      }
+    }
+  }
+
+  @Property(seed = "1")
+  void wideningNativeMemoryTouchesOnlyItsStretch(@ForAll @IntRange(min = 1, max = 70) int n) {
+    ByteBuffer bits = ByteBuffer.allocateDirect(2 * (n + 1)).order(ByteOrder.nativeOrder());
+    new Random(n).ints(n + 1).forEach(value -> bits.putShort((short) value));
+    bits.flip();
+    for (Kernels kernels : BOTH) {
+      ByteBuffer wide = ByteBuffer.allocateDirect(4 * (n + 3)).order(ByteOrder.nativeOrder());
+      kernels.widen(bits, 2, wide, 8, n);
+      for (int i = -2; i <= n; i++) {
+        assertThat(wide.getInt(8 + 4 * i))
+            .isEqualTo(i < 0 || i == n ? 0 : bits.getShort(2 + 2 * i) << 16);
+      }
+    }
+  }
+
+  @Property(seed = "1")
+  void aRotationIsThatOfComplexNumbers(@ForAll @IntRange(min = 1, max = 64) int half) {
+    Random random = new Random(half);
+    float[] x = draw(random, 3 + 2 * half);
+    float[] angles = draw(random, 2 * half);
+    for (Kernels kernels : BOTH) {
+      float[] rotated = x.clone();
+      kernels.rotate(rotated, 3, angles, -1);
+      for (int i = 0; i < half; i++) {
+        double a = x[3 + i];
+        double b = x[3 + half + i];
+        assertThat((double) rotated[3 + i])
+            .isCloseTo(a * angles[i] + b * angles[half + i], within(1e-5));
+        assertThat((double) rotated[3 + half + i])
+            .isCloseTo(b * angles[i] - a * angles[half + i], within(1e-5));
       }
     }
   }

@@ -3,6 +3,7 @@ package io.tributary.training.backend.cpu;
 import io.tributary.training.backend.Activation;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.GeluTable;
+import io.tributary.training.kernels.Simd;
 import org.jspecify.annotations.Nullable;
 
 /** The activation functions of the CPU back end, a row at a time. */
@@ -21,16 +22,15 @@ final class CpuActivations {
         input.rows,
         width,
         (from, to) -> {
-          float[] result = new float[width];
-          float[] factor = new float[width];
+          float[] gate = new float[width];
+          float[] up = new float[width];
+          float[] exponential = new float[width];
           for (int row = from; row < to; row++) {
-            gates.get(row, result);
-            Vectors.sigmoid(result);
-            gates.get(row, factor);
-            Vectors.multiply(result, factor, width);
-            ups.get(row, factor);
-            Vectors.multiply(result, factor, width);
-            output.put(row, result);
+            gates.get(row, gate);
+            ups.get(row, up);
+            expOfNegative(gate, exponential);
+            swiglu(gate, up, exponential);
+            output.put(row, up);
           }
         });
   }
@@ -44,6 +44,8 @@ final class CpuActivations {
     int width = output.columns;
     Matrix gates = input.columns(0, width);
     Matrix ups = input.columns(width, width);
+    Matrix gradGates = gradInput.columns(0, width);
+    Matrix gradUps = gradInput.columns(width, width);
     ComputeThreads.splitRows(
         input.rows,
         width,
@@ -52,29 +54,48 @@ final class CpuActivations {
           float[] sigmoid = new float[width];
           float[] up = new float[width];
           float[] g = new float[width];
+          float[] gradGate = new float[width];
           for (int row = from; row < to; row++) {
             gates.get(row, gate);
-            gates.get(row, sigmoid);
             ups.get(row, up);
             gradOutput.get(row, g);
-            Vectors.sigmoid(sigmoid);
-            Vectors.multiply(g, sigmoid, width);
-            gradGate(up, g, gate, sigmoid);
-            gradInput.columns(0, width).put(row, up);
-            Vectors.multiply(g, gate, width);
-            gradInput.columns(width, width).put(row, g);
-            ups.get(row, up);
-            Vectors.multiply(sigmoid, gate, width);
-            Vectors.multiply(sigmoid, up, width);
-            output.put(row, sigmoid);
+            expOfNegative(gate, sigmoid);
+            swigluBackward(gate, up, sigmoid, g, gradGate);
+            gradGates.put(row, gradGate);
+            gradUps.put(row, g);
+            output.put(row, up);
           }
         });
   }
 
-  /** SiLU's derivative is σ · (1 + gate · (1 − σ)); g has the first σ already. */
-  private static void gradGate(float[] up, float[] g, float[] gate, float[] sigmoid) {
+  private static void expOfNegative(float[] x, float[] into) {
+    System.arraycopy(x, 0, into, 0, x.length);
+    Simd.KERNELS.exp(into, 0, -1, x.length);
+  }
+
+  /** Turns up into SiLU(gate) · up. */
+  private static void swiglu(float[] gate, float[] up, float[] exponential) {
     for (int i = 0; i < up.length; i++) {
-      up[i] *= g[i] * (1 + gate[i] * (1 - sigmoid[i]));
+      up[i] *= 1 / (1 + exponential[i]) * gate[i];
+    }
+  }
+
+  /**
+   * Turns e^−gate into σ, the output's gradient g into that of up, and up into the output. SiLU's
+   * derivative is σ · (1 + gate · (1 − σ)). Java computes only short loops with vectors.
+   */
+  private static void swigluBackward(
+      float[] gate, float[] up, float[] sigmoid, float[] g, float[] gradGate) {
+    for (int i = 0; i < up.length; i++) {
+      sigmoid[i] = 1 / (1 + sigmoid[i]);
+      g[i] *= sigmoid[i];
+    }
+    for (int i = 0; i < up.length; i++) {
+      gradGate[i] = up[i] * (g[i] * (1 + gate[i] * (1 - sigmoid[i])));
+    }
+    for (int i = 0; i < up.length; i++) {
+      g[i] *= gate[i];
+      up[i] *= sigmoid[i] * gate[i];
     }
   }
 

@@ -7,6 +7,7 @@ import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Transpose;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.kernels.Simd;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -112,33 +113,31 @@ final class CpuAttention implements AttentionOps {
   @Override
   public void rotate(Tensor queriesAndKeys, boolean inverse) {
     Matrix heads = (Matrix) queriesAndKeys;
-    float[] values = new float[heads.columns];
+    float[][] byRow = new float[heads.rows][];
     for (Sequence sequence : sequences) {
       for (int i = 0; i < sequence.tokens().length; i++) {
-        heads.get(sequence.firstRow() + i, values);
-        rotateRow(values, angles.at(sequence.firstPosition() + i), inverse ? -1 : 1);
-        heads.put(sequence.firstRow() + i, values);
+        byRow[sequence.firstRow() + i] = angles.at(sequence.firstPosition() + i);
       }
     }
-  }
-
-  private static void rotateRow(float[] values, float[] angles, float sign) {
-    int half = angles.length / 2;
-    for (int head = 0; head < values.length; head += 2 * half) {
-      for (int i = 0; i < half; i++) {
-        float a = values[head + i];
-        float b = values[head + half + i];
-        float sine = sign * angles[half + i];
-        values[head + i] = a * angles[i] - b * sine;
-        values[head + half + i] = b * angles[i] + a * sine;
-      }
-    }
+    ComputeThreads.splitRows(
+        heads.rows,
+        heads.columns,
+        (from, to) -> {
+          float[] values = new float[heads.columns];
+          for (int row = from; row < to; row++) {
+            heads.get(row, values);
+            for (int head = 0; head < values.length; head += byRow[row].length) {
+              Simd.KERNELS.rotate(values, head, byRow[row], inverse ? -1 : 1);
+            }
+            heads.put(row, values);
+          }
+        });
   }
 
   @Override
   public void forward(int layer, Tensor qkv, Tensor output) {
     eachTile(
-        (Matrix) qkv, seen(layer, (Matrix) qkv, "seen"), tile -> tile.forward((Matrix) output));
+        (Matrix) qkv, seen(layer, (Matrix) qkv, "seen"), 1, tile -> tile.forward((Matrix) output));
   }
 
   @Override
@@ -149,6 +148,7 @@ final class CpuAttention implements AttentionOps {
     eachTile(
         input,
         seen(0, input, "seen"),
+        group(), // heads that share keys add to one gradient
         tile ->
             tile.backward(
                 input, (Matrix) gradOutput, gradient, gradSeen.get(tile.sequence.index())));
@@ -201,9 +201,9 @@ final class CpuAttention implements AttentionOps {
     return seen;
   }
 
-  /** Heads that share keys stay on one thread, because they add to one gradient. */
-  private void eachTile(Matrix qkv, List<Matrix> seen, Consumer<Tile> work) {
-    int groups = sequences.size() * config.keyValueHeads();
+  /** Goes through all tiles; so many heads in a row stay on one thread. */
+  private void eachTile(Matrix qkv, List<Matrix> seen, int together, Consumer<Tile> work) {
+    int groups = sequences.size() * config.heads() / together;
     int threads = Math.min(ComputeThreads.count(), groups);
     int longest = seen.stream().mapToInt(keys -> keys.rows).max().orElseThrow();
     Matrix memory = scratch.take("scores", threads * 2 * TILE, (longest / TILE + 1) * TILE);
@@ -212,7 +212,7 @@ final class CpuAttention implements AttentionOps {
         threads,
         (from, to) -> {
           for (int each = 0; each < sequences.size() * config.heads(); each++) {
-            int thread = each / group() % threads;
+            int thread = each / together % threads;
             int s = each / config.heads();
             for (int first = 0;
                 from <= thread && thread < to && first < sequences.get(s).tokens().length;

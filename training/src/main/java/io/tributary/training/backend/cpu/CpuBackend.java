@@ -13,6 +13,7 @@ import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.cpu.Matmuls.Term;
+import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.Precision;
 import java.util.List;
@@ -106,7 +107,15 @@ public final class CpuBackend implements Backend, RecordPacking {
 
   @Override
   public void add(Tensor addend, Tensor sum) {
-    ((Matrix) sum).add((Matrix) addend);
+    if (addend.rows() != sum.rows()) {
+      ((Matrix) sum).add((Matrix) addend);
+      return;
+    }
+    ComputeThreads.splitRows(
+        sum.rows(),
+        sum.columns(),
+        (from, to) ->
+            ((Matrix) sum).rows(from, to - from).add(((Matrix) addend).rows(from, to - from)));
   }
 
   @Override
