@@ -9,6 +9,7 @@ import io.tributary.training.backend.Transpose;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.kernels.Simd;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -93,8 +94,19 @@ final class CpuAttention implements AttentionOps {
       matmuls.small(weights, values(seen), Transpose.NEITHER, 1, false, queries(output));
     }
 
-    void backward(Matrix qkv, Matrix gradOutput, Matrix gradQkv, Matrix gradSeen) {
-      matmuls.small(weights, queries(gradOutput), Transpose.FIRST, 1, true, values(gradSeen));
+    /**
+     * Writes the queries' gradient, and adds to that of the keys and values.
+     *
+     * @param gradByHead (positions, H · 2s): for each query head, its keys' and then its values'
+     */
+    void backward(Matrix qkv, Matrix gradOutput, Matrix gradQkv, Matrix gradByHead) {
+      Matrix own = gradByHead.columns(2 * head * size, 2 * size);
+      if (first == 0) {
+        own.clear();
+      }
+      Matrix gradKeys = own.rows(0, seen.rows).columns(0, size);
+      Matrix gradValues = own.rows(0, seen.rows).columns(size, size);
+      matmuls.small(weights, queries(gradOutput), Transpose.FIRST, 1, true, gradValues);
       matmuls.small(queries(gradOutput), values(seen), Transpose.SECOND, 1, false, gradScores);
       float[] p = new float[Vectors.padded(seen.rows)];
       float[] g = new float[Vectors.padded(seen.rows)];
@@ -105,8 +117,8 @@ final class CpuAttention implements AttentionOps {
         Vectors.multiply(g, p, g.length);
         gradScores.put(row, g);
       }
-      matmuls.small(gradScores, keys(seen), Transpose.NEITHER, 1, true, queries(gradQkv));
-      matmuls.small(gradScores, queries(qkv), Transpose.FIRST, 1, true, keys(gradSeen));
+      matmuls.small(gradScores, keys(seen), Transpose.NEITHER, 1, false, queries(gradQkv));
+      matmuls.small(gradScores, queries(qkv), Transpose.FIRST, 1, true, gradKeys);
     }
   }
 
@@ -136,30 +148,67 @@ final class CpuAttention implements AttentionOps {
 
   @Override
   public void forward(int layer, Tensor qkv, Tensor output) {
-    eachTile(
-        (Matrix) qkv, seen(layer, (Matrix) qkv, "seen"), 1, tile -> tile.forward((Matrix) output));
+    eachTile((Matrix) qkv, seen(layer, (Matrix) qkv), tile -> tile.forward((Matrix) output));
   }
 
+  /** Each query head has gradients of its own for keys and values, so any thread can take it. */
   @Override
   public void backward(Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
     Matrix input = (Matrix) qkv;
-    Matrix gradient = ((Matrix) gradQkv).clear();
-    List<Matrix> gradSeen = seen(0, gradient, "grad-seen");
+    Matrix gradient = (Matrix) gradQkv;
+    Matrix all = scratch.take("grad-by-head", seenRows(), 2 * config.attentionWidth());
+    List<Matrix> gradByHead = new ArrayList<>();
+    int used = 0;
+    for (Sequence sequence : sequences) {
+      int positions = sequence.firstPosition() + sequence.tokens().length;
+      gradByHead.add(all.rows(used, positions));
+      used += positions;
+    }
     eachTile(
         input,
-        seen(0, input, "seen"),
-        group(), // heads that share keys add to one gradient
+        seen(0, input),
         tile ->
             tile.backward(
-                input, (Matrix) gradOutput, gradient, gradSeen.get(tile.sequence.index())));
+                input, (Matrix) gradOutput, gradient, gradByHead.get(tile.sequence.index())));
     for (Sequence sequence : sequences) {
+      Matrix byHead = gradByHead.get(sequence.index());
       int shared = sequence.firstPosition();
+      sumGroups(
+          byHead.rows(shared, byHead.rows - shared), false, keysAndValues(sequence, gradient));
       if (shared > 0) {
-        Matrix joined = gradSeen.get(sequence.index());
-        keysAndValues(sequences.get(0), gradient).rows(0, shared).add(joined.rows(0, shared));
-        keysAndValues(sequence, gradient).assign(joined.rows(shared, joined.rows - shared));
+        sumGroups(byHead.rows(0, shared), true, keysAndValues(sequences.get(0), gradient));
       }
     }
+  }
+
+  /** Sums (rows, H · 2s) over the heads that share keys, into the first rows of (rows, 2K · s). */
+  private void sumGroups(Matrix byHead, boolean accumulate, Matrix sums) {
+    ComputeThreads.splitRows(
+        byHead.rows,
+        byHead.columns,
+        (from, to) -> {
+          float[] heads = new float[byHead.columns];
+          float[] sum = new float[sums.columns];
+          for (int row = from; row < to; row++) {
+            byHead.get(row, heads);
+            if (accumulate) {
+              sums.get(row, sum);
+            } else {
+              Arrays.fill(sum, 0);
+            }
+            for (int head = 0; head < config.heads(); head++) {
+              int keys = head / group() * size;
+              Simd.KERNELS.add(sum, keys, heads, 2 * head * size, size);
+              Simd.KERNELS.add(sum, sum.length / 2 + keys, heads, (2 * head + 1) * size, size);
+            }
+            sums.put(row, sum);
+          }
+        });
+  }
+
+  /** The positions of all sequences, with those that they share. */
+  private int seenRows() {
+    return Sequence.rows(sequences) + sequences.stream().mapToInt(Sequence::firstPosition).sum();
   }
 
   private int group() {
@@ -178,9 +227,9 @@ final class CpuAttention implements AttentionOps {
    *
    * @param layer whose cache is used, by sequences that have one
    */
-  private List<Matrix> seen(int layer, Matrix packed, String name) {
+  private List<Matrix> seen(int layer, Matrix packed) {
     Matrix first = keysAndValues(sequences.get(0), packed);
-    int joinedRows = packed.rows + sequences.stream().mapToInt(Sequence::firstPosition).sum();
+    int joinedRows = seenRows();
     List<Matrix> seen = new ArrayList<>();
     int used = 0;
     for (Sequence sequence : sequences) {
@@ -191,7 +240,7 @@ final class CpuAttention implements AttentionOps {
       } else if (shared == 0) {
         seen.add(own);
       } else {
-        Matrix joined = scratch.take(name, joinedRows, own.columns).rows(used, shared + own.rows);
+        Matrix joined = scratch.take("seen", joinedRows, own.columns).rows(used, shared + own.rows);
         joined.rows(0, shared).assign(first);
         joined.rows(shared, own.rows).assign(own);
         seen.add(joined);
@@ -201,10 +250,9 @@ final class CpuAttention implements AttentionOps {
     return seen;
   }
 
-  /** Goes through all tiles; so many heads in a row stay on one thread. */
-  private void eachTile(Matrix qkv, List<Matrix> seen, int together, Consumer<Tile> work) {
-    int groups = sequences.size() * config.heads() / together;
-    int threads = Math.min(ComputeThreads.count(), groups);
+  /** The tiles of a head stay on one thread, in their order. */
+  private void eachTile(Matrix qkv, List<Matrix> seen, Consumer<Tile> work) {
+    int threads = Math.min(ComputeThreads.count(), sequences.size() * config.heads());
     int longest = seen.stream().mapToInt(keys -> keys.rows).max().orElseThrow();
     Matrix memory = scratch.take("scores", threads * 2 * TILE, (longest / TILE + 1) * TILE);
     ComputeThreads.split(
@@ -212,7 +260,7 @@ final class CpuAttention implements AttentionOps {
         threads,
         (from, to) -> {
           for (int each = 0; each < sequences.size() * config.heads(); each++) {
-            int thread = each / together % threads;
+            int thread = each % threads;
             int s = each / config.heads();
             for (int first = 0;
                 from <= thread && thread < to && first < sequences.get(s).tokens().length;
