@@ -37,7 +37,7 @@ def require_packages() -> None:
         if tuple(int(number) for number in version.split(".")[:2]) < oldest:
             lacking.append(f"{name} {oldest[0]}.{oldest[1]} (it has {version})")
     if lacking:
-        raise RefusedError(f"its Python lacks {', '.join(lacking)}: run {INSTALL}")
+        raise RefusedError(f"its Python lacks {', '.join(lacking)}: run {INSTALL} (for QLoRA, add bitsandbytes)")
 
 
 def start(options: Json) -> "Session":

@@ -176,6 +176,8 @@ class FineTuningTest extends ExampleFederation {
     assertThat(onBackend("cuda", () -> run(2, simulate)))
         .contains("TRIBUTARY_BACKEND is cuda but must be cpu or nd4j");
     assertThat(onBackend("nd4j", () -> json(simulate)).path("backend").asText()).isEqualTo("nd4j");
+    assertThat(directory.resolve("run/report.html")).content().contains("back end nd4j");
+    assertThat(onBackend("nd4j", () -> run(0, "doctor"))).contains("back end nd4j, on the CPU");
     String predict = "predict --data ~new.csv --model ~run";
     List<Double> expected = numbers(run(0, predict));
     assertThat(numbers(onBackend("nd4j", () -> run(0, predict))))

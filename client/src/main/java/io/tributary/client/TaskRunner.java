@@ -4,6 +4,7 @@ import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.wire.TaskId;
 import java.io.IOException;
@@ -268,7 +269,11 @@ final class TaskRunner implements TaskExecutor {
           ending = new Ending.Refused<>("this site cannot read or write its disk");
         } else {
           // The message may name a path or quote data: it goes to this site's log only.
-          LOG.error("{} failed", name, e);
+          if (e instanceof UserErrorException) {
+            LOG.error("{} failed: {}", name, e.getMessage());
+          } else {
+            LOG.error("{} failed", name, e);
+          }
           ending = new Ending.Refused<>("training failed: " + e.getClass().getSimpleName());
         }
       }

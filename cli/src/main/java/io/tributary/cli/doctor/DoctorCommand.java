@@ -26,6 +26,7 @@ import io.tributary.common.wire.Route;
 import io.tributary.training.DeviceReport;
 import io.tributary.training.GpuCard;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.jobs.JobOutline;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -42,6 +43,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -171,6 +173,9 @@ final class DoctorCommand extends Verb {
     facts.put("machine memory", memory(machineMemoryBytes()));
     facts.put("java heap", "at most " + memory(Runtime.getRuntime().maxMemory()));
     facts.put("tls", TlsProvider.describePreferred());
+    if (TrainingEngine.missingLibrary().isEmpty()) {
+      facts.put("fine-tuning", backend(config == null ? null : SiteConfig.read(config)));
+    }
     LiveLine.show(() -> Activity.waiting("asks nvidia-smi, 20 s at most"));
     EngineReport engines = new EngineReport(trials, engine(), cards.get(), selfTest);
     int exitCode = 0;
@@ -233,6 +238,11 @@ final class DoctorCommand extends Verb {
     return report.exitCode();
   }
 
+  private static String backend(@Nullable SiteConfig site) {
+    BackendKind backend = JobMemory.backend(site);
+    return "DL4J's back end %s, on the %s".formatted(backend, backend.onGpu() ? "GPU" : "CPU");
+  }
+
   /** The PyTorch that the user has named, if any. */
   private Optional<EngineRules> engine() {
     if (config != null) {
@@ -281,6 +291,9 @@ final class DoctorCommand extends Verb {
                 + site.data().path()
                 + " is missing or cannot be read: mend it in "
                 + config);
+      }
+      if (site.engine().kind() != EngineRules.Kind.PYTORCH) {
+        facts.put("fine-tuning", backend(site));
       }
       if (site.engine().kind() != EngineRules.Kind.DL4J) {
         LiveLine.show(() -> Activity.working("tries the engine, some seconds"));

@@ -17,6 +17,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one site needs for a job, and whether this machine has it: the answer of {@code doctor
@@ -43,6 +44,9 @@ record JobMemory(
     boolean fits,
     List<String> advice) {
 
+  private static final String NO_GPU =
+      "this is a CUDA build but no GPU is found: see `tributary doctor`, or choose the back end cpu";
+
   /** On the engine of commands and simulations. */
   static JobMemory of(JobOutline job) {
     return of(job, job.toTrain(), Optional.empty());
@@ -51,15 +55,12 @@ record JobMemory(
   /** On the engine of a site's file. */
   static JobMemory atSite(JobOutline job, SiteConfig site) {
     EngineRules rules = site.engine();
-    String stated = site.training().backend();
-    BackendKind backend =
-        stated == null ? BackendKind.ofProcess() : BackendKind.of("training.backend", stated);
     try {
       PretrainedEngines.requireEngine(rules, job.model());
     } catch (TaskRefusedException e) {
       return of(job, job.toTrain(), Optional.ofNullable(e.getMessage()));
     }
-    MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model(), backend);
+    MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model(), backend(site));
     return of(
         job,
         job.toTrain(engine),
@@ -71,10 +72,18 @@ record JobMemory(
             : Optional.empty());
   }
 
+  /** That of a site's file, or else of this process. */
+  static BackendKind backend(@Nullable SiteConfig site) {
+    String stated = site == null ? null : site.training().backend();
+    return stated == null ? BackendKind.ofProcess() : BackendKind.of("training.backend", stated);
+  }
+
   private static JobMemory of(JobOutline job, MemoryNeed need, Optional<String> lackOfEngine) {
     TransformerConfig model = job.model();
+    boolean lacksGpu = need.engine() == MemoryNeed.Engine.ND4J_GPU && GpuCard.installed().isEmpty();
     List<String> objections =
         lackOfEngine
+            .or(() -> Optional.of(NO_GPU).filter(any -> lacksGpu))
             .or(() -> BaseModel.objectionToSize(model.base().name(), job.types().bytes()))
             .or(need::objection)
             .stream()
@@ -128,6 +137,10 @@ record JobMemory(
     row(out, "machine memory", "%,d MiB", machineBytes >> 20);
     row(out, "fits", "%s", fits ? "yes" : "no");
     advice.forEach(out::println);
+    if (fits && engine.startsWith("PyTorch")) {
+      out.println(
+          "That is its memory alone. `tributary doctor --self-test --python PATH` tries PyTorch.");
+    }
   }
 
   /** Rounded as in a refusal. */

@@ -71,6 +71,7 @@ final class RunPrinter implements RunListener {
               outcome.test().loss(),
               scores == null ? "no scores" : scores.sentence()));
     }
+    outcome.backend().ifPresent(backend -> lines.add("The back end was " + backend + "."));
     SimulationOptions options = outcome.options();
     if (!(options.data() instanceof SimulatedData.Texts) && share(options) < 1) {
       lines.add(

@@ -7,10 +7,13 @@ import io.tributary.client.process.LoraTrial.Step;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** {@code DoctorCommandTest} runs the trial itself. These steps stand for a GPU that errs. */
 class LoraTrialTest {
   private final Layout layout = new TransformerConfig(8, 4, 1, 1, 4, 4).layout();
 
@@ -18,6 +21,13 @@ class LoraTrialTest {
     float[] gradient = new float[layout.parameterCount()];
     Arrays.fill(gradient, 1);
     return new Step(loss, gradient, tokensPerSecond);
+  }
+
+  @Test
+  @Tag("slow")
+  void bothBackEndsPassTheTrialHere(@TempDir Path scratch) throws IOException {
+    assertThat(LoraTrial.run(scratch))
+        .containsPattern("within \\d\\.\\de-0[5-8] .* [\\d,]+ tokens/s on nd4j and [\\d,]+ on cpu");
   }
 
   @Test

@@ -35,15 +35,20 @@ public record RunOutcome(
     if (siteColumn != null) {
       json.put("partition", "column:" + siteColumn);
     }
-    if (options.job().model().base() != null) {
-      json.put("backend", ModelEngines.localBackend(options.job().modelConfig()));
-    }
+    backend().ifPresent(backend -> json.put("backend", backend));
     if (test != null) {
       json.put("testLoss", test.loss());
       json.put("testScores", test.scores());
     }
     analysis().ifPresent(report -> json.put(AnalysisReport.KEY, report.result()));
     return json;
+  }
+
+  /** What computed a model with a base: cpu, nd4j or pytorch. */
+  public Optional<String> backend() {
+    return options.job().model().base() == null
+        ? Optional.empty()
+        : Optional.of(ModelEngines.localBackend(options.job().modelConfig()));
   }
 
   /** The result, if the job is a completed analysis. */
@@ -57,12 +62,13 @@ public record RunOutcome(
   public Path writeReport() {
     Path out = options.out();
     String how =
-        "%d sites, partition %s, dropout %s, %d threads, data %s; seconds are virtual"
+        "%d sites, partition %s, dropout %s, %d threads%s, data %s; seconds are virtual"
             .formatted(
                 options.sites(),
                 fields().get("partition"),
                 options.dropout(),
                 options.threadsPerWorker(),
+                backend().map(name -> ", back end " + name).orElse(""),
                 options.dataName());
     return JobSheet.report(
             out.resolve("coordinator"),

@@ -279,7 +279,10 @@ public record MemoryNeed(
     String less =
         engines > 1
             ? "lower --workers from " + engines
-            : "take a smaller model, or fewer tokens at once";
+            : "take a smaller model, or fewer tokens at once"
+                + (!engine.isPyTorch() && sharedBytes > 2 * nativeBytes
+                    ? ". The base takes the most: QLoRA (model.tuning.quantization: nf4) holds it in 4 bits"
+                    : "");
     long ofLibrary = engine.isPyTorch() ? 0 : sharedBytes + engines * nativeBytes;
     return beyond(
             machineBytes(engines),
@@ -292,7 +295,7 @@ public record MemoryNeed(
                     ofLibrary,
                     limits.nativeBytes(),
                     "the maths library",
-                    "raise TRIBUTARY_MEMORY, or " + less))
+                    "raise TRIBUTARY_MEMORY to " + ((ofLibrary >> 30) + 1) + "g, or " + less))
         .or(() -> beyond(gpuBytes(engines), gpuLimitBytes, "the GPU", less))
         .or(
             () ->

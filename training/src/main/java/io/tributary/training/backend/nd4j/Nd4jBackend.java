@@ -2,6 +2,7 @@ package io.tributary.training.backend.nd4j;
 
 import static io.tributary.training.backend.nd4j.Nd4jTensor.array;
 
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.Activation;
 import io.tributary.training.backend.AttentionOps;
@@ -58,7 +59,7 @@ public final class Nd4jBackend implements Backend {
   }
 
   Nd4jBackend(TransformerConfig config, boolean trains, int maxTemporary) {
-    ComputeThreads.use(ComputeThreads.count());
+    load();
     this.config = config;
     this.maxTemporary = maxTemporary;
     this.parameters =
@@ -68,8 +69,25 @@ public final class Nd4jBackend implements Backend {
 
   /** The memory of the calling thread's GPU, in a CUDA build. Loads ND4J. */
   public static long gpuBytes() {
+    load();
     int device = Nd4j.getAffinityManager().getDeviceForCurrentThread();
     return NativeOpsHolder.getInstance().getDeviceNativeOps().getDeviceTotalMemory(device);
+  }
+
+  /** Starts ND4J for the calling thread, or says what it lacks. */
+  private static void load() {
+    try {
+      ComputeThreads.use(ComputeThreads.count());
+    } catch (LinkageError e) {
+      if (!BackendKind.builtForCuda()) {
+        throw e;
+      }
+      throw UserErrorException.failed(
+          "this is a CUDA build, but ND4J cannot start on a GPU: it needs NVIDIA's driver, CUDA 11.6"
+              + " and cuDNN 8, and `tributary doctor` says what is missing. To fine-tune on the CPU,"
+              + " set TRIBUTARY_BACKEND=cpu, or training.backend in a site's file",
+          e);
+    }
   }
 
   /** The length to which attention pads all sequences of a micro-batch, from the longest one's. */

@@ -153,6 +153,7 @@ final class Ops {
   /** Sums are matmuls with ones, because ND4J's reductions keep an index for every shape. */
   private INDArray ones(long count) {
     if (knownOnes < count) {
+      knownOnes = 0; // a full device may fail the next line, after the old ones are freed
       fill(1, buffers.take("ones", count, 1));
       knownOnes = count;
     }
