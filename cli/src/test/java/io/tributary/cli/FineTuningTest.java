@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.process.PretrainedEngines;
+import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.InitialWeights;
@@ -178,6 +179,8 @@ class FineTuningTest extends ExampleFederation {
     assertThat(onBackend("nd4j", () -> json(simulate)).path("backend").asText()).isEqualTo("nd4j");
     assertThat(directory.resolve("run/report.html")).content().contains("back end nd4j");
     assertThat(onBackend("nd4j", () -> run(0, "doctor"))).contains("back end nd4j, on the CPU");
+    assertThat(run(Kind.REFUSED.exitCode(), simulate))
+        .contains("TRIBUTARY_BACKEND is absent but was nd4j there");
     String predict = "predict --data ~new.csv --model ~run";
     List<Double> expected = numbers(run(0, predict));
     assertThat(numbers(onBackend("nd4j", () -> run(0, predict))))

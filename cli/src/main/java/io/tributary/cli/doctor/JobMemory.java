@@ -41,6 +41,7 @@ record JobMemory(
     long baseBytes,
     long gpuBytes,
     long machineBytes,
+    boolean recomputes,
     boolean fits,
     List<String> advice) {
 
@@ -100,6 +101,7 @@ record JobMemory(
         need.sharedBytes(),
         need.gpuBytes(),
         MemoryLimits.here().machineBytes(),
+        need.recomputes(model, job.types()),
         objections.isEmpty(),
         objections);
   }
@@ -120,7 +122,7 @@ record JobMemory(
     row(
         out,
         "trained",
-        "%,d parameters, on up to %,d tokens at once",
+        "%,d parameters, on texts of up to %,d tokens",
         trainedParameters,
         contextLength);
     row(out, "engine", "%s", engine);
@@ -133,6 +135,9 @@ record JobMemory(
         mebibytes(baseBytes));
     if (gpuBytes > 0) {
       row(out, "on the GPU", "%,d MiB of that", mebibytes(gpuBytes));
+    }
+    if (recomputes) {
+      row(out, "activations", "%s", "recomputed in each step, because they would not all fit");
     }
     row(out, "machine memory", "%,d MiB", machineBytes >> 20);
     row(out, "fits", "%s", fits ? "yes" : "no");

@@ -8,6 +8,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
+import io.tributary.simulation.run.Workers;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
@@ -73,6 +74,11 @@ final class RunPrinter implements RunListener {
     }
     outcome.backend().ifPresent(backend -> lines.add("The back end was " + backend + "."));
     SimulationOptions options = outcome.options();
+    if (outcome.backend().isPresent() && Workers.recompute(options.job())) {
+      lines.add(
+          "The activations did not fit into memory, so each step computed them again. That changes"
+              + " only the time.");
+    }
     if (!(options.data() instanceof SimulatedData.Texts) && share(options) < 1) {
       lines.add(
           "Each round trained at %s of %s sites; --cohort %2$s takes all."

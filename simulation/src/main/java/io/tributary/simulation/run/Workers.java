@@ -5,6 +5,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
+import io.tributary.training.pretrained.StoredTypes;
 import io.tributary.training.torch.LocalTorch;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -32,6 +33,12 @@ public final class Workers {
     JobOutline.beforeReading(
             ConfigReader.bytesOf(job), job.toAbsolutePath().getParent(), job.toString())
         .ifPresent(outline -> outline.toTrain().require(workers));
+  }
+
+  /** Whether they compute activations again, because they would not all fit. */
+  public static boolean recompute(JobSpec job) {
+    return job.modelConfig() instanceof TransformerConfig model
+        && need(job).filter(need -> need.recomputes(model, StoredTypes.of(model))).isPresent();
   }
 
   /** It is known beforehand only of a model with a base. */

@@ -9,6 +9,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
+import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -100,6 +101,9 @@ final class OutDirectory {
     }
     if (options.products() != Precision.AUTO) {
       identity.put("--precision", options.precision());
+    }
+    if (options.job().model().base() != null && BackendKind.ofProcess() != BackendKind.ofBuild()) {
+      identity.put("TRIBUTARY_BACKEND", BackendKind.ofProcess().toString());
     }
     if (options.masks()) {
       identity.put("--masks", true);

@@ -26,13 +26,18 @@ public enum BackendKind {
   public static BackendKind ofProcess() {
     String stated = System.getProperty("tributary.backend", System.getenv(VARIABLE));
     if (stated == null || stated.isBlank()) {
-      return builtForCuda() ? ND4J : CPU;
+      return ofBuild();
     }
     try {
       return of(VARIABLE, stated.strip());
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** The default of this installation. */
+  public static BackendKind ofBuild() {
+    return builtForCuda() ? ND4J : CPU;
   }
 
   /** The one of this name, in the value of a key or variable. */

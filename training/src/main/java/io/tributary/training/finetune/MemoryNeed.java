@@ -103,6 +103,14 @@ public record MemoryNeed(
     return toTrain(model, base, engine, kept).onGpuOf(gpuLimitBytes);
   }
 
+  /**
+   * Whether this need of training a model is that of the DL4J engine with gradient checkpointing.
+   */
+  public boolean recomputes(TransformerConfig model, StoredTypes base) {
+    return !engine.isPyTorch()
+        && keptActivations(model, base, engine, gpuLimitBytes) == KeptActivations.BLOCK_INPUTS;
+  }
+
   static KeptActivations keptActivations(
       TransformerConfig model, StoredTypes base, Engine engine, long gpuLimitBytes) {
     if (model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
@@ -276,13 +284,7 @@ public record MemoryNeed(
   }
 
   Optional<String> objection(int engines, MemoryLimits limits) {
-    String less =
-        engines > 1
-            ? "lower --workers from " + engines
-            : "take a smaller model, or fewer tokens at once"
-                + (!engine.isPyTorch() && sharedBytes > 2 * nativeBytes
-                    ? ". The base takes the most: QLoRA (model.tuning.quantization: nf4) holds it in 4 bits"
-                    : "");
+    String less = engines > 1 ? "lower --workers from " + engines : lessForOne();
     long ofLibrary = engine.isPyTorch() ? 0 : sharedBytes + engines * nativeBytes;
     return beyond(
             machineBytes(engines),
@@ -304,6 +306,19 @@ public record MemoryNeed(
                     limits.heapBytes(),
                     "the Java heap",
                     "raise -Xmx by TRIBUTARY_JAVA_OPTS, or " + less));
+  }
+
+  private String lessForOne() {
+    String less =
+        switch (engine) {
+          case ND4J_CPU -> "take the back end cpu, or a smaller model";
+          case ND4J_GPU -> "take a smaller model, or at most 2,048 tokens at once";
+          case DL4J, PYTORCH_CPU, PYTORCH_GPU -> "take a smaller model, or fewer tokens at once";
+        };
+    return engine.isPyTorch() || sharedBytes <= 2 * nativeBytes
+        ? less
+        : less
+            + ". The base takes the most: QLoRA (model.tuning.quantization: nf4) holds it in 4 bits";
   }
 
   private Optional<String> beyond(long need, long limit, String of, String advice) {

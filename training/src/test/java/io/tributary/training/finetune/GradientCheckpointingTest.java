@@ -105,6 +105,7 @@ class GradientCheckpointingTest {
         .isEqualTo(KeptActivations.BLOCK_INPUTS);
     MemoryNeed recomputing = MemoryNeed.of(config, types, Engine.ND4J_GPU, keeping - 1);
     assertThat(recomputing.objection()).isEmpty();
+    assertThat(recomputing.recomputes(config, types)).isTrue();
     assertThat(recomputing.onGpuOf(recomputing.gpuBytes() - 1).objection().orElseThrow())
         .contains("the GPU has");
   }
