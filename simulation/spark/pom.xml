@@ -9,6 +9,8 @@
   <description>One jar for spark-submit, and a small Spark from Maven's artefacts to try it with.</description>
 
   <properties>
+    <!-- This module has no parent, so it needs its own way to leave tagged tests out. -->
+    <tests.excluded>none</tests.excluded>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.proc>none</maven.compiler.proc>
@@ -89,6 +91,9 @@
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
+        <configuration>
+          <excludedGroups>${tests.excluded}</excludedGroups>
+        </configuration>
         <executions>
           <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
         </executions>

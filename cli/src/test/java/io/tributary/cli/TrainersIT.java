@@ -142,6 +142,7 @@ class TrainersIT {
   }
 
   @Test
+  @Tag("release")
   void shakespeareWithHalfOfTheSitesOnPyTorchEndsWithinOnePercent() throws Exception {
     JobSpec job = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
     endsWithinOnePercent(

@@ -46,10 +46,8 @@ class TransformersOracleTest {
         "HuggingFaceTB/SmolLM2-135M-Instruct",
         "distilbert/distilgpt2",
         "distilbert/distilbert-base-uncased-finetuned-sst-2-english",
-        "dslim/bert-base-NER",
         "cross-encoder/ms-marco-MiniLM-L6-v2");
-    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2", "FacebookAI/xlm-roberta-base");
-    add("lora", MASKED, "FacebookAI/roberta-base");
+    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     backend = BackendKind.ND4J;
     add(
         "lora",
@@ -58,6 +56,15 @@ class TransformersOracleTest {
         "distilbert/distilgpt2",
         "cross-encoder/ms-marco-MiniLM-L6-v2");
     add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
+    assertAllHold();
+  }
+
+  @Test
+  @Tag("release")
+  void soDoTheLargerRealEncoders() throws Exception {
+    add("lora", "", "dslim/bert-base-NER");
+    add("lora", CLASSES, "FacebookAI/xlm-roberta-base");
+    add("lora", MASKED, "FacebookAI/roberta-base");
     assertAllHold();
   }
 
