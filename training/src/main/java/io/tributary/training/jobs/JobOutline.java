@@ -159,7 +159,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
     return onGpu.objection().isPresent() && onCpu.objection().isEmpty() ? onCpu : onGpu;
   }
 
-  /** Of the largest GPU. One whose memory is not known bounds nothing. */
+  /** The memory of the largest GPU; no limit if the engine uses none, or the size is unknown. */
   private static long gpuBytes(Engine engine) {
     return !engine.onGpu()
         ? Long.MAX_VALUE

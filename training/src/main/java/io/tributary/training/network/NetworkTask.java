@@ -163,7 +163,7 @@ public final class NetworkTask {
               return network.loss(examples.batch(new int[] {row}));
             }
 
-            /** Of a program's own examples, not even the shape is known without reading one. */
+            /** A program's own examples get no trial: their shape is unknown until one is read. */
             @Override
             public void trial(boolean trains) {
               if (examples instanceof NumericExamples rows) {

@@ -108,7 +108,7 @@ final class Matrix implements Tensor {
     return values instanceof Storage.Bfloats;
   }
 
-  /** Of at most {@link NativeWindows#STEP} values. */
+  /** The rows for a kernel to read. They may span at most {@link NativeWindows#STEP} values. */
   NativeRows inPlace() {
     int size = isBfloat16() ? Short.BYTES : Float.BYTES;
     return new NativeRows(

@@ -25,7 +25,7 @@ record Tiles(Storage packed, int start, int rows, int columns) implements Storag
         + (column - left);
   }
 
-  /** Of the tiles that have this column. */
+  /** The width of the tiles that contain this column. */
   int width(int column) {
     return Math.min(EDGE, columns - (column - column % EDGE));
   }
