@@ -37,7 +37,7 @@ class BillOfMaterialsTest {
   }
 
   @Test
-  void theNextBaselineHasThePackagesThatTheManualPromises() throws IOException {
+  void theBuildGuardsThePackagesThatTheManualCallsPublic() throws IOException {
     List<String> promised =
         Files.readString(ROOT.resolve("docs/reference/api.md"))
             .lines()

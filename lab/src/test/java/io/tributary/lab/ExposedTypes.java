@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Finds the internal types that show in public signatures. */
 final class ExposedTypes {
@@ -28,16 +27,11 @@ final class ExposedTypes {
   /**
    * A line for each signature and each internal type in it.
    *
-   * @param publicPackages the lines of {@code bom/public-packages}
+   * @param api the names of the classes that are not internal, as in {@code bom/public-classes}
    */
-  static SortedSet<String> in(JavaClasses classes, List<String> publicPackages) {
+  static SortedSet<String> in(JavaClasses classes, List<String> api) {
     ExposedTypes types =
-        new ExposedTypes(
-            publicPackages.stream()
-                .filter(line -> !line.startsWith("#"))
-                .flatMap(line -> Stream.of(line.split(" ", -1)).skip(1))
-                .map(ROOT::concat)
-                .collect(Collectors.toSet()));
+        new ExposedTypes(api.stream().map(ROOT::concat).collect(Collectors.toSet()));
     classes.stream().filter(types::isPublic).forEach(types::addType);
     return types.found;
   }
@@ -48,11 +42,7 @@ final class ExposedTypes {
   }
 
   private boolean isPublic(JavaClass type) {
-    return isVisible(type.getModifiers())
-        && (offered.contains(type.getName())
-            || type.getEnclosingClass()
-                .map(this::isPublic)
-                .orElse(offered.contains(type.getPackageName())));
+    return offered.contains(type.getName());
   }
 
   private void addType(JavaClass type) {

@@ -225,17 +225,19 @@ class ModuleRulesTest {
 
   @Test
   void noNewPublicSignatureExposesAnInternalType() throws IOException {
-    Set<String> exposed =
-        ExposedTypes.in(classes, Files.readAllLines(Path.of("../bom/public-packages")));
+    // The deprecated packages of b11c14c get no new signatures, and no other class may show them.
+    List<String> api =
+        PublicClassesTest.lines("public-classes").stream()
+            .filter(name -> !name.startsWith("transformer.") && !name.startsWith("common.update."))
+            .toList();
+    Set<String> exposed = ExposedTypes.in(classes, api);
     Files.readAllLines(Path.of("../bom/exposed-before-checks")).forEach(exposed::remove);
-    assertThat(exposed)
-        .as("hide the member, or add the type to bom/public-packages and docs/reference/api.md")
-        .isEmpty();
+    assertThat(exposed).as("hide the member, or add the type to bom/public-classes").isEmpty();
   }
 
   @Test
   void anInternalTypeIsFoundAlsoAsATypeArgument() {
-    assertThat(ExposedTypes.in(classes, List.of("coordinator coordinator.Jobs")))
+    assertThat(ExposedTypes.in(classes, List.of("coordinator.Jobs")))
         .contains(
             "coordinator.Jobs.list() coordinator.JobView",
             "coordinator.Jobs.submit(JobSpec) common.job.JobSpec");
