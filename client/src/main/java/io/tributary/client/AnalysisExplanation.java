@@ -64,8 +64,7 @@ public record AnalysisExplanation(
   /** All that stands against an analysis at a site, the worst first. */
   static List<DataProblem> problems(SiteConfig site, JobSpec job, TableColumns columns) {
     Stream<String> refusals =
-        site.policy()
-            .objectionToModel(job)
+        PolicyChecks.objectionToModel(site.policy(), job)
             .or(() -> Optional.ofNullable(columns.check().refusal()))
             .map(Stream::of)
             .orElseGet(

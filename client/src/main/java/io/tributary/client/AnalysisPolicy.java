@@ -11,7 +11,7 @@ import java.util.Optional;
 final class AnalysisPolicy {
   private AnalysisPolicy() {}
 
-  static Optional<String> objection(SitePolicy policy, JobSpec job) {
+  static Optional<String> objection(SitePolicy policy, boolean givesStatistics, JobSpec job) {
     AnalysisRules rules = job.analysis();
     if (rules == null) {
       return Optional.empty();
@@ -19,7 +19,7 @@ final class AnalysisPolicy {
     Analysis<?> analysis = Analyses.of(SummedValues.plan(job));
     String why = null;
     if (policy.analyses() == null
-        ? !policy.givesStatistics()
+        ? !givesStatistics
         : !policy.analyses().contains(rules.method())) {
       why =
           "an analysis has no noise, and epsilon does not cover it: this site takes part only if its policy.analyses lists "

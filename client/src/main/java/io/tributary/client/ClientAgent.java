@@ -193,6 +193,7 @@ public final class ClientAgent implements AutoCloseable {
               new SitePage(
                   config,
                   core,
+                  core::look,
                   site,
                   certificate::end,
                   audit,

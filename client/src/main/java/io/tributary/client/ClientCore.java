@@ -119,7 +119,16 @@ public final class ClientCore {
     this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);
     this.finished = storage.finishedModels(setup.policy(), trainer);
     this.tasks =
-        new ClientTasks(setup, trainer, storage, ports, this::execute, this::reached, consent);
+        new ClientTasks(
+            setup,
+            trainer,
+            new TaskAdmission(
+                setup, trainer, config -> SiteTrainers.need(trainer, config), storage),
+            storage,
+            ports,
+            this::execute,
+            this::reached,
+            consent);
     // Sites that share a seed would come back together; their names and clocks set them apart.
     this.backoff =
         new ReconnectBackoff(

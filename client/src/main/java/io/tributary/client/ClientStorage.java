@@ -142,17 +142,12 @@ interface ClientStorage {
    */
   default void keepScaling(TaskId task, TableConfig scaled) throws IOException {}
 
-  /** Writes the line of a private update. */
-  interface Charge {
-    void charge(ReadyUpdate update) throws IOException;
-  }
-
   /** The account of a site's private releases. */
-  PrivacyAccount account(SiteName site);
+  SpendAccount account(SiteName site);
 
   /** Takes a private update in; {@link #erase} leaves it. */
   ReadyUpdate putPrivate(
-      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
+      SiteName site, TaskOrder order, DurableFiles.Content content, Outbox.Charge charge)
       throws IOException;
 
   /** The private update that was trained for an earlier attempt of an order. */

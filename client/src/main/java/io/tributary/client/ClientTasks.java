@@ -133,6 +133,7 @@ final class ClientTasks {
   ClientTasks(
       SiteSetup setup,
       LocalTrainer trainer,
+      TaskAdmission admission,
       ClientStorage storage,
       ClientPorts ports,
       Executor agentThread,
@@ -141,7 +142,7 @@ final class ClientTasks {
     this.consent = consent;
     this.setup = setup;
     this.ports = ports;
-    this.admission = new TaskAdmission(setup, trainer, storage);
+    this.admission = admission;
     this.training = new ClientTraining(setup.site(), trainer, storage, crash, setup.policy());
     this.masks =
         ports
@@ -347,7 +348,9 @@ final class ClientTasks {
     } else if (task.state instanceof State.ReportReady ready && awaited == null) {
       LocalEvaluation evaluation = ready.evaluation();
       AnswerSums answers =
-          setup.policy().lets(SitePolicy.SCORES) ? evaluation.answers() : AnswerSums.NONE;
+          PolicyChecks.lets(setup.policy(), PolicyChecks.SCORES)
+              ? evaluation.answers()
+              : AnswerSums.NONE;
       connection.send(
           evaluation.statistics() != null
               ? ClientMessages.statistics(
@@ -365,7 +368,7 @@ final class ClientTasks {
 
   private Map<String, Double> allowed(Map<String, Double> metrics) {
     Map<String, Double> allowed = new LinkedHashMap<>(metrics);
-    allowed.keySet().removeIf(name -> !setup.policy().lets(name));
+    allowed.keySet().removeIf(name -> !PolicyChecks.lets(setup.policy(), name));
     return allowed;
   }
 

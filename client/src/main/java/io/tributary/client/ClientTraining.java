@@ -71,7 +71,7 @@ final class ClientTraining {
       CrashPoint crash,
       SitePolicy policy) {
     this.policy = policy;
-    this.analyses = new OpenAnalyses(trainer, policy, storage);
+    this.analyses = new OpenAnalyses(trainer, policy, storage::freeze);
     this.site = site;
     this.trainer = trainer;
     this.storage = storage;
@@ -226,9 +226,9 @@ final class ClientTraining {
       var unusedOrRefused = analyses.of(order);
       return new LocalEvaluation(0, 1);
     }
-    if (!policy.lets(SitePolicy.LOSS) && !terms.job().asksStatistics()) {
+    if (!PolicyChecks.lets(policy, PolicyChecks.LOSS) && !terms.job().asksStatistics()) {
       throw new TaskRefusedException(
-          "this site's policy.metrics lets no " + SitePolicy.LOSS + " leave");
+          "this site's policy.metrics lets no " + PolicyChecks.LOSS + " leave");
     }
     control.progress(0, terms.plan().evaluationExamples());
     if (terms.privacy() != null) {
@@ -269,8 +269,8 @@ final class ClientTraining {
     if (kept.isPresent()) {
       return kept.get();
     }
-    PrivacyAccount account = storage.account(site);
-    PrivacyAccount.Terms terms = order.terms().privacy();
+    SpendAccount account = storage.account(site);
+    PrivateTerms terms = order.terms().privacy();
     JobSpec job = terms.job();
     int steps = job.local().steps();
     MaskedRound masks = order.masking() == null ? null : masks(order, weights(model));
@@ -310,7 +310,7 @@ final class ClientTraining {
 
   private synchronized LocalEvaluation evaluateOnce(
       TaskOrder order, ModelDownload model, TaskControl control) throws IOException {
-    PrivacyAccount account = storage.account(site);
+    SpendAccount account = storage.account(site);
     SpendFile.Line line = account.judged(order.id(), order.model().digest()).orElse(null);
     if (line == null) {
       int[][] records = order.terms().privacy().split().heldOut();

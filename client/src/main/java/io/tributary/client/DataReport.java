@@ -260,18 +260,18 @@ public record DataReport(
   }
 
   private static DataForJob forJob(SiteConfig site, JobSpec job, SiteData data) {
-    Optional<String> objection = site.policy().objectionToModel(job);
+    Optional<String> objection = PolicyChecks.objectionToModel(site.policy(), job);
     JobSpec chosen = job;
     if (objection.isEmpty()) {
       try {
-        chosen = site.training().chosen(job);
+        chosen = TrainingChoices.chosen(site.training(), job);
       } catch (TaskRefusedException e) {
         objection = Optional.of(e.getMessage());
       }
     }
     DataForJob seen = DataForJob.of(chosen, data);
     if (objection.isEmpty() && seen.stepsPerRound() != null) {
-      objection = site.policy().objectionToSteps(seen.stepsPerRound());
+      objection = PolicyChecks.objectionToSteps(site.policy(), seen.stepsPerRound());
     }
     return objection.map(seen::refusedFor).orElse(seen);
   }

@@ -174,9 +174,9 @@ final class FinishedModels {
       known.job = JobSpec.fromJson(jobJson);
       known.digest = entry.resultDigest().hex();
       Optional<Path> cached =
-          ModelCache.find(home.models(), known.digest, SitePolicy.modelBytes(known.job));
+          ModelCache.find(home.models(), known.digest, PolicyChecks.modelBytes(known.job));
       if (known.job.asksStatistics()
-          || policy.objectionToModel(known.job).isPresent()
+          || PolicyChecks.objectionToModel(policy, known.job).isPresent()
           || (cached.isEmpty() && !hasTrained(run))) {
         return true; // this site had no part in it
       }
@@ -189,14 +189,14 @@ final class FinishedModels {
         if (cached.isPresent()) {
           Files.copy(cached.get(), Channels.newOutputStream(out));
           known.bytes =
-              out.truncate(SitePolicy.modelBytes(known.job))
+              out.truncate(PolicyChecks.modelBytes(known.job))
                   .size(); // an algorithm's vector may follow
         }
       }
     } else if (message.getPiece().isEmpty()) {
       throw new IOException("the coordinator cannot read it");
     }
-    long total = SitePolicy.modelBytes(known.job);
+    long total = PolicyChecks.modelBytes(known.job);
     if (known.bytes < total) {
       try (FileChannel file = FileChannel.open(unsealed, StandardOpenOption.WRITE)) {
         message.getPiece().writeTo(Channels.newOutputStream(file.position(known.bytes)));

@@ -41,7 +41,7 @@ final class HomeStorage implements ClientStorage {
   private final Outbox outbox;
   private final ReceiptStore receipts;
   private final SiteLog log;
-  private final PrivacyAccount account;
+  private final SpendAccount account;
   private final WireLimits limits;
   private final StatementVerifier verifier;
   private final Map<Path, Scan> scans = new ConcurrentHashMap<>();
@@ -55,7 +55,7 @@ final class HomeStorage implements ClientStorage {
       StatementVerifier verifier,
       Clock clock,
       SiteBudget budget) {
-    this.account = PrivacyAccount.open(home.outbox().getParent(), budget, clock);
+    this.account = SpendAccount.open(home.outbox().getParent(), budget, clock);
     this.limits = limits;
     this.verifier = verifier;
     this.home = home;
@@ -188,13 +188,13 @@ final class HomeStorage implements ClientStorage {
   }
 
   @Override
-  public PrivacyAccount account(SiteName site) {
+  public SpendAccount account(SiteName site) {
     return account;
   }
 
   @Override
   public ReadyUpdate putPrivate(
-      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
+      SiteName site, TaskOrder order, DurableFiles.Content content, Outbox.Charge charge)
       throws IOException {
     return outboxOf(order.id().runId()).put(order, content, charge);
   }

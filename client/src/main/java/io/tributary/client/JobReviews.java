@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 final class JobReviews {
   private static final int DECIDED_SHOWN = 20;
 
-  private final Approvals approvals;
+  private final ApprovalFiles approvals;
   private final Function<JobSpec, UpdateExplanation> explain;
 
   /** An explanation reads the site's data, so there is one at a time. */
@@ -49,7 +49,7 @@ final class JobReviews {
       String explanation,
       String objection) {}
 
-  JobReviews(Approvals approvals, Function<JobSpec, UpdateExplanation> explain) {
+  JobReviews(ApprovalFiles approvals, Function<JobSpec, UpdateExplanation> explain) {
     this.approvals = approvals;
     this.explain = explain;
   }
@@ -108,7 +108,7 @@ final class JobReviews {
   }
 
   private static Map<String, Cell> summary(JobSpec job, UpdateExplanation leaving) {
-    List<String> columns = SitePolicy.columnsOf(job).toList();
+    List<String> columns = PolicyChecks.columnsOf(job).toList();
     return Sheet.facts(
         "columns that it reads",
             columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),

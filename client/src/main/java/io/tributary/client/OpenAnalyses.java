@@ -14,17 +14,24 @@ import java.util.concurrent.ConcurrentHashMap;
 final class OpenAnalyses {
   private static final int MAX_OPEN = 2;
 
+  /**
+   * Keeps the fingerprint of a run's rows, and refuses other rows later: see {@link FrozenRows}.
+   */
+  interface RowFreezer {
+    void freeze(TaskOrder order, long fingerprint, SitePolicy policy) throws IOException;
+  }
+
   private record Key(String run, Digest job) {}
 
   private final LocalTrainer trainer;
   private final SitePolicy policy;
-  private final ClientStorage storage;
+  private final RowFreezer freezer;
   private final Map<Key, SiteAnalysis<?>> open = new ConcurrentHashMap<>();
 
-  OpenAnalyses(LocalTrainer trainer, SitePolicy policy, ClientStorage storage) {
+  OpenAnalyses(LocalTrainer trainer, SitePolicy policy, RowFreezer freezer) {
     this.trainer = trainer;
     this.policy = policy;
-    this.storage = storage;
+    this.freezer = freezer;
   }
 
   /** The analysis of a task, if its rows keep to the rules and are those of its first round. */
@@ -39,7 +46,7 @@ final class OpenAnalyses {
       analysis = SiteAnalysis.open(job, policy, SiteAnalysis.read(job, trainer));
       analysis.requireRules();
     }
-    storage.freeze(order, analysis.fingerprint(), policy);
+    freezer.freeze(order, analysis.fingerprint(), policy);
     open.put(key, analysis);
     return analysis;
   }

@@ -58,6 +58,11 @@ final class Outbox {
   private ReadyUpdate held; // guarded by this
   private boolean damaged; // likewise
 
+  /** Writes the line of a private update. */
+  interface Charge {
+    void charge(ReadyUpdate update) throws IOException;
+  }
+
   Outbox(Path directory, WireLimits limits) {
     this.directory = directory;
     this.update = directory.resolve("update");
@@ -176,8 +181,7 @@ final class Outbox {
   /**
    * Takes a private update in. After a failure, {@link #restore} finds out whether it was charged.
    */
-  synchronized ReadyUpdate put(
-      TaskOrder order, DurableFiles.Content content, ClientStorage.Charge charge)
+  synchronized ReadyUpdate put(TaskOrder order, DurableFiles.Content content, Charge charge)
       throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     delete();

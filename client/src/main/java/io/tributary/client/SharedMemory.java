@@ -49,7 +49,7 @@ public final class SharedMemory implements ClientStorage {
 
   private final Map<Digest, Model> models = new LinkedHashMap<>();
 
-  private final Map<SiteName, PrivacyAccount> accounts = new ConcurrentHashMap<>();
+  private final Map<SiteName, SpendAccount> accounts = new ConcurrentHashMap<>();
   private final Map<SiteName, ReadyUpdate> privateUpdates = new ConcurrentHashMap<>();
   private final Function<TrainingTask, Ticket> cluster; // null without one
   private final Map<SiteName, LocalState> states = new ConcurrentHashMap<>();
@@ -248,8 +248,8 @@ public final class SharedMemory implements ClientStorage {
       return trainer.plan(job);
     }
     try {
-      PrivacyAccount account = new SharedMemory().account(site);
-      PrivacyAccount.Terms terms = account.terms(job, () -> trainer.records(job));
+      SpendAccount account = new SharedMemory().account(site);
+      PrivateTerms terms = account.terms(job, () -> trainer.records(job));
       account.check(terms);
       return new UpdateTerms(terms, WireLimits.DEFAULT).plan();
     } catch (UserErrorException e) {
@@ -263,14 +263,14 @@ public final class SharedMemory implements ClientStorage {
   }
 
   @Override
-  public PrivacyAccount account(SiteName site) {
+  public SpendAccount account(SiteName site) {
     return accounts.computeIfAbsent(
-        site, any -> PrivacyAccount.inMemory(splitSecret(site), null, Clock.systemUTC()));
+        site, any -> SpendAccount.inMemory(splitSecret(site), null, Clock.systemUTC()));
   }
 
   @Override
   public ReadyUpdate putPrivate(
-      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
+      SiteName site, TaskOrder order, DurableFiles.Content content, Outbox.Charge charge)
       throws IOException {
     ReadyUpdate ready = put(order, content, Map.of());
     charge.charge(ready);

@@ -270,7 +270,7 @@ public record SiteConfig(
     }
     SiteConfig config = stated.resolvedAgainst(file.toAbsolutePath().normalize().getParent());
     if (config.policy.trustedSites() != null) {
-      var unusedChecked = config.policy.trusted();
+      var unusedChecked = TrustedSites.trusted(config.policy);
     }
     return config;
   }

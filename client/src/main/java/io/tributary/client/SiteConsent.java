@@ -65,7 +65,7 @@ final class SiteConsent {
 
   private final SitePolicy policy;
   private final Path home;
-  private final Approvals approvals; // null if nobody is asked
+  private final ApprovalFiles approvals; // null if nobody is asked
   private final Audit audit;
   private final Clock clock;
   private final Map<String, Run> runs = new HashMap<>();
@@ -76,7 +76,7 @@ final class SiteConsent {
     this.policy = policy;
     this.home = home;
     this.approvals =
-        policy.approval() == SitePolicy.Approval.STEWARD ? new Approvals(home, audit) : null;
+        policy.approval() == SitePolicy.Approval.STEWARD ? new ApprovalFiles(home, audit) : null;
     this.audit = audit;
     this.clock = clock;
   }
@@ -145,7 +145,7 @@ final class SiteConsent {
   private Optional<String> receive(Digest digest, byte[] json) {
     try {
       JobSpec job = JobSpec.fromJson(json);
-      Optional<String> objection = policy.objectionToModel(job);
+      Optional<String> objection = PolicyChecks.objectionToModel(policy, job);
       if (objection.isEmpty() && approvals != null && approvals.decision(digest.hex()).isEmpty()) {
         approvals.ask(job, digest.hex(), json);
         LOG.warn(
@@ -182,8 +182,7 @@ final class SiteConsent {
         objection
             .map(why -> new Answer(Verdict.VERDICT_REFUSES, why))
             .orElseGet(() -> approval(job));
-    return policy
-        .quietAt(clock.instant())
+    return QuietHours.quietAt(policy, clock.instant())
         .filter(any -> answer.agrees() && !busy)
         .map(hours -> new Answer(Verdict.VERDICT_RESTS, "quiet hours, " + hours))
         .orElse(answer);
@@ -232,8 +231,7 @@ final class SiteConsent {
     return control -> {
       Used before = used(file);
       long updates = before.updates() + (order.id().kind() == TaskId.Kind.TRAIN ? 1 : 0);
-      policy
-          .objectionToUpdates(order.terms().job(), updates)
+      PolicyChecks.objectionToUpdates(policy, order.terms().job(), updates)
           .ifPresent(
               why -> {
                 throw new TaskRefusedException(why);

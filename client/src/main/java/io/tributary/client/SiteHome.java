@@ -213,7 +213,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     } else if (Files.exists(home.resolve(LAYOUT))) {
       kept = THREADS_OF_OLDER_HOMES;
     } else {
-      return training.threadsOrAllCores();
+      return TrainingChoices.threadsOrAllCores(training);
     }
     if (training.threads() != null && training.threads() != kept) {
       throw new UserErrorException(

@@ -41,7 +41,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -78,9 +77,6 @@ final class SiteMasks {
     int askedFrom;
     final Map<ByteString, CommitteeMember> stated = new HashMap<>();
   }
-
-  /** All that the training thread needs to mask one update. */
-  record Masking(Members members, MaskKey key, RandomGenerator secrets) {}
 
   /**
    * Reads nothing yet.
@@ -195,7 +191,7 @@ final class SiteMasks {
     }
     Map<String, String> trusted;
     try {
-      trusted = setup.policy().trusted();
+      trusted = TrustedSites.trusted(setup.policy());
     } catch (UserErrorException e) {
       LOG.error("{}", e.getMessage());
       throw new StatementException("this site cannot read its policy.trusted-sites", e);
@@ -275,7 +271,7 @@ final class SiteMasks {
           before.jobDigest().equals(jobDigest) && before.resultDigest().equals(base),
           "the job or the model is not that of this site's log");
     }
-    Optional<String> objection = setup.policy().objectionToSum(job);
+    Optional<String> objection = PolicyChecks.objectionToSum(setup.policy(), job);
     require(objection.isEmpty(), objection.orElse(""));
     if (!Members.read(request.getCommittee().toByteString()).rows().contains(run.own)) {
       return withoutKey();

@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -39,22 +41,30 @@ final class SitePage implements PageServer.Subject {
 
   private final SiteConfig config;
   private final ClientCore core;
+  private final AgentThread agent;
   private final Audit audit;
   private final JobReviews reviews;
   private final SiteName site;
   private final Supplier<Instant> certificateEnd;
 
+  /** Reads the client's state on the thread that owns it. */
+  interface AgentThread {
+    <T> CompletableFuture<T> look(BiFunction<ClientTasks, ClientStorage, T> at);
+  }
+
   SitePage(
       SiteConfig config,
       ClientCore core,
+      AgentThread agent,
       SiteName site,
       Supplier<Instant> certificateEnd,
       Audit audit,
       Function<JobSpec, UpdateExplanation> explain) {
-    this.reviews = new JobReviews(new Approvals(config.homePath(), audit), explain);
+    this.reviews = new JobReviews(new ApprovalFiles(config.homePath(), audit), explain);
     this.audit = audit;
     this.config = config;
     this.core = core;
+    this.agent = agent;
     this.site = site;
     this.certificateEnd = certificateEnd;
   }
@@ -81,14 +91,14 @@ final class SitePage implements PageServer.Subject {
 
   @Override
   public boolean isReady() {
-    return PageServer.soon(core.look((tasks, storage) -> tasks.isConnected()));
+    return PageServer.soon(agent.look((tasks, storage) -> tasks.isConnected()));
   }
 
   @Override
   public Sheet sheet(String job) {
     ClientStatus status = PageServer.soon(core.status());
     return PageServer.soon(
-        core.look(
+        agent.look(
             (tasks, storage) -> {
               try {
                 return sheet(status, tasks, (HomeStorage) storage);
@@ -234,7 +244,7 @@ final class SitePage implements PageServer.Subject {
                             terms.job().name(),
                             "columns that it reads",
                             terms.job().data().features() != null
-                                ? SitePolicy.columnsOf(terms.job())
+                                ? PolicyChecks.columnsOf(terms.job())
                                     .collect(Collectors.joining(", "))
                                 : null,
                             "each round",
@@ -243,14 +253,14 @@ final class SitePage implements PageServer.Subject {
                                 + " bytes, its weight "
                                 + terms.weight()
                                 + terms.job().trainingMetrics().stream()
-                                    .filter(config.policy()::lets)
+                                    .filter(metric -> PolicyChecks.lets(config.policy(), metric))
                                     .map(name -> ", " + name)
                                     .collect(Collectors.joining()),
                             "each evaluation",
-                            !config.policy().lets(SitePolicy.LOSS)
+                            !PolicyChecks.lets(config.policy(), PolicyChecks.LOSS)
                                 ? "nothing"
                                 : (terms.privacy() == null
-                                        ? config.policy().lets(SitePolicy.SCORES)
+                                        ? PolicyChecks.lets(config.policy(), PolicyChecks.SCORES)
                                             ? "the loss, and counts or sums of the answers, over "
                                             : "the loss over "
                                         : "the loss with noise, over ")
@@ -286,7 +296,7 @@ final class SitePage implements PageServer.Subject {
     String[] labels = siteNames ? new String[] {"site", site.value()} : new String[0];
     ClientStatus status = PageServer.soon(core.status());
     PrivacyAccount.Statement budget =
-        PageServer.soon(core.look((tasks, storage) -> storage.account(site))).statement();
+        PageServer.soon(agent.look((tasks, storage) -> storage.account(site))).statement();
     into.gauge("client.connections", "1 while it is connected", isReady() ? 1 : 0, labels);
     into.gauge(
         "client.task.progress.ratio",

@@ -46,7 +46,7 @@ public final class SiteRestore {
    * @throws ProtocolException if its signed statements do not bear it out
    */
   void compare(PrivateReleases releases) {
-    PrivacyAccount account = storage.account(setup.site());
+    SpendAccount account = storage.account(setup.site());
     try {
       String run = StatementBodies.entry(releases.getFirstEntry().getBody()).runId();
       if (!account.lacks(run, releases.getUpdates(), releases.getEvaluations())) {
@@ -132,13 +132,13 @@ public final class SiteRestore {
    * @throws UserErrorException if no restore was noticed
    */
   public static List<String> accept(SiteConfig site, Clock clock) {
-    if (PrivacyAccount.read(site).lostRuns().isEmpty()) {
+    if (SpendAccount.read(site).lostRuns().isEmpty()) {
       throw UserErrorException.refused(
           "the coordinator has shown nothing that the spend file lacks, so nothing was changed: start the client, which compares the two when it connects");
     }
     try (HomeLock lock = HomeLock.acquire(site.homePath());
         Audit audit = site.audit(clock)) {
-      PrivacyAccount account = PrivacyAccount.open(lock.home(), site.privacy(), clock);
+      SpendAccount account = SpendAccount.open(lock.home(), site.privacy(), clock);
       List<String> runs = account.lostRuns();
       runs.forEach(run -> audit.require(Audit.user(), "accepted-restore", "run", run));
       account.chargeLost();

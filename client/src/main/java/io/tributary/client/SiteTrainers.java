@@ -83,7 +83,9 @@ public final class SiteTrainers implements LocalTrainer {
     return open(
         config,
         new TrainingEngine(
-            config.training().threadsOrAllCores(), 1, config.training().precisionOrAuto()),
+            TrainingChoices.threadsOrAllCores(config.training()),
+            1,
+            config.training().precisionOrAuto()),
         true);
   }
 
@@ -146,7 +148,7 @@ public final class SiteTrainers implements LocalTrainer {
           program,
           rules.kind().network(),
           NumericTable.read(rules.data()),
-          config.training().threadsOrAllCores());
+          TrainingChoices.threadsOrAllCores(config.training()));
     }
     return new ProcessTrainer(
         program,
@@ -172,7 +174,7 @@ public final class SiteTrainers implements LocalTrainer {
       if (config.engine().kind() != EngineRules.Kind.DL4J) {
         return SiteTrainers.open(config); // its Python and its device are its own
       }
-      int threads = config.training().threadsOrAllCores();
+      int threads = TrainingChoices.threadsOrAllCores(config.training());
       Precision precision = config.training().precisionOrAuto();
       return SiteTrainers.open(
           config,
@@ -238,8 +240,10 @@ public final class SiteTrainers implements LocalTrainer {
    *
    * @throws TaskRefusedException if no engine here can compute it
    */
-  MemoryNeed need(TransformerConfig model) {
-    return pretrained == null ? JobOutline.of(model).toTrain() : pretrained.need(model);
+  static MemoryNeed need(LocalTrainer trainer, TransformerConfig model) {
+    return trainer instanceof SiteTrainers own && own.pretrained != null
+        ? own.pretrained.need(model)
+        : JobOutline.of(model).toTrain();
   }
 
   private LocalTrainer trainer(JobSpec job) {

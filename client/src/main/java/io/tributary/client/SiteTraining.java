@@ -1,12 +1,8 @@
 package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
-import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.config.Checks;
-import io.tributary.common.config.ThreadsVariable;
-import io.tributary.common.job.JobSpec;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
 
@@ -22,7 +18,6 @@ import io.tributary.training.engine.Precision;
  *     of {@code TRIBUTARY_BACKEND}; else nd4j in a CUDA build, and cpu in any other
  */
 public record SiteTraining(Integer steps, Integer threads, String precision, String backend) {
-  private static final int MAX_THREADS = 256;
   private static final String PRECISION = "training.precision";
   private static final String BACKEND = "training.backend";
 
@@ -38,7 +33,7 @@ public record SiteTraining(Integer steps, Integer threads, String precision, Str
       BackendKind unusedButChecked = BackendKind.of(BACKEND, backend);
     }
     if (threads != null) {
-      Checks.range("training.threads", threads, 1, MAX_THREADS);
+      Checks.range("training.threads", threads, 1, TrainingChoices.MAX_THREADS);
     }
     if (steps != null) {
       Checks.range("training.steps", steps, 1, LocalTraining.MAX_STEPS);
@@ -63,53 +58,6 @@ public record SiteTraining(Integer steps, Integer threads, String precision, Str
 
   Precision precisionOrAuto() {
     return precision == null ? Precision.AUTO : Precision.of(PRECISION, precision);
-  }
-
-  /** The stated number of threads, or as many as there are cores: of its container, if in one. */
-  int threadsOrAllCores() {
-    return threads == null
-        ? Math.min(
-            MAX_THREADS, ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()))
-        : threads;
-  }
-
-  /**
-   * The job as this site trains it.
-   *
-   * @throws TaskRefusedException if the job does not leave the choice to the site, or not this one
-   */
-  JobSpec chosen(JobSpec job) {
-    if (steps == null) {
-      return job;
-    }
-    SiteSteps range = job.local().siteSteps();
-    if (range == null) {
-      throw new TaskRefusedException(
-          ("this site's training.steps is %s but the job has no local.site-steps: the site must"
-                  + " remove training.steps, or the job must state the range within which sites may"
-                  + " choose")
-              .formatted(steps));
-    }
-    if (steps < range.least() || steps > range.most()) {
-      throw new TaskRefusedException(
-          ("this site's training.steps is %s but the job's local.site-steps are %s to %s: the site"
-                  + " must choose a number within them, or the job must widen them")
-              .formatted(steps, range.least(), range.most()));
-    }
-    return job.withLocal(job.local().withSteps(steps));
-  }
-
-  /** Who says how many steps a task has, for people. */
-  String stepsOrigin(JobSpec job) {
-    SiteSteps range = job.local().siteSteps();
-    if (range == null) {
-      return "the job";
-    }
-    String who =
-        steps == null
-            ? "the job; training.steps of this site could say %s to %s"
-            : "training.steps of this site, within %s to %s";
-    return who.formatted(range.least(), range.most());
   }
 
   /**

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a site has given away, on its disk. {@link PrivacyAccount} decides, and guards it.
+ * What a site has given away, on its disk. {@link SpendAccount} decides, and guards it.
  *
  * <pre>
  * privacy/spend      a line of canonical JSON for each release, each with the SHA-256 of the one before

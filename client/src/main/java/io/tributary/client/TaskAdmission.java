@@ -19,13 +19,13 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.training.finetune.MemoryNeed;
-import io.tributary.training.jobs.JobOutline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -43,14 +43,20 @@ final class TaskAdmission {
 
   private final SiteSetup setup;
   private final LocalTrainer trainer;
+  private final Function<TransformerConfig, MemoryNeed> memoryNeed;
   private final ClientStorage storage;
-  private final PrivacyAccount account;
+  private final SpendAccount account;
   private byte[] lastJson;
   private JobSpec lastJob;
 
-  TaskAdmission(SiteSetup setup, LocalTrainer trainer, ClientStorage storage) {
+  TaskAdmission(
+      SiteSetup setup,
+      LocalTrainer trainer,
+      Function<TransformerConfig, MemoryNeed> memoryNeed,
+      ClientStorage storage) {
     this.setup = setup;
     this.trainer = trainer;
+    this.memoryNeed = memoryNeed;
     this.storage = storage;
     this.account = storage.account(setup.site());
   }
@@ -72,7 +78,7 @@ final class TaskAdmission {
               null,
               null,
               TaskJobs.isOne(jobJson));
-      PrivacyAccount.Terms privacy = order.terms().privacy();
+      PrivateTerms privacy = order.terms().privacy();
       if (privacy != null
           && account.admit(
               id,
@@ -106,7 +112,8 @@ final class TaskAdmission {
     JobSpec job;
     try {
       job = job(jobJson);
-      if (job.model().base() == null || setup.policy().objectionToModel(job).isPresent()) {
+      if (job.model().base() == null
+          || PolicyChecks.objectionToModel(setup.policy(), job).isPresent()) {
         return Optional.empty();
       }
       requireRoom(job);
@@ -125,9 +132,7 @@ final class TaskAdmission {
       return;
     }
     TransformerConfig model = (TransformerConfig) job.modelConfig();
-    MemoryNeed need =
-        trainer instanceof SiteTrainers own ? own.need(model) : JobOutline.of(model).toTrain();
-    need.objection().ifPresent(TaskAdmission::refuseFor);
+    memoryNeed.apply(model).objection().ifPresent(TaskAdmission::refuseFor);
   }
 
   /** A job is offered again in every round. */
@@ -161,13 +166,13 @@ final class TaskAdmission {
       throw new TaskRefusedException(
           "round is " + id.round() + " but the job has rounds 1 to " + job.rounds());
     }
-    setup.policy().objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
+    PolicyChecks.objectionToModel(setup.policy(), job).ifPresent(TaskAdmission::refuseFor);
     requireRoom(job);
     long expected =
-        SitePolicy.modelBytes(job) + (id.round() > (trains ? 1 : 0) ? job.sentVectorBytes() : 0);
+        PolicyChecks.modelBytes(job) + (id.round() > (trains ? 1 : 0) ? job.sentVectorBytes() : 0);
     // An older model that is evaluated again comes without the algorithm's vector.
     if (model.totalBytes() != expected
-        && (trains || model.totalBytes() != SitePolicy.modelBytes(job))) {
+        && (trains || model.totalBytes() != PolicyChecks.modelBytes(job))) {
       throw new TaskRefusedException(
           "the offered model has %s bytes but the job's layout has %s"
               .formatted(model.totalBytes(), expected));
@@ -181,12 +186,10 @@ final class TaskAdmission {
           setup.limits());
     }
     // An evaluation is the same for every choice.
-    JobSpec here = trains ? setup.training().chosen(job) : job;
+    JobSpec here = trains ? TrainingChoices.chosen(setup.training(), job) : job;
     LocalPlan plan = guarded(here, () -> trainer.plan(here));
     if (trains) {
-      setup
-          .policy()
-          .objectionToSteps(plan.steps() * job.passes())
+      PolicyChecks.objectionToSteps(setup.policy(), plan.steps() * job.passes())
           .ifPresent(TaskAdmission::refuseFor);
     }
     return new UpdateTerms(here, plan, setup.limits());
@@ -209,7 +212,7 @@ final class TaskAdmission {
 
   private SiteCheck check(JobSpec job) {
     try {
-      setup.policy().objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
+      PolicyChecks.objectionToModel(setup.policy(), job).ifPresent(TaskAdmission::refuseFor);
       requireRoom(job);
     } catch (TaskRefusedException e) {
       return new SiteCheck(null, e.getMessage());
@@ -222,8 +225,9 @@ final class TaskAdmission {
   static SiteCheck check(
       JobSpec job, SitePolicy policy, SiteTraining training, LocalTrainer trainer) {
     try {
-      policy.objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
-      JobSpec here = job.rounds() == 0 || job.analysis() != null ? job : training.chosen(job);
+      PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
+      JobSpec here =
+          job.rounds() == 0 || job.analysis() != null ? job : TrainingChoices.chosen(training, job);
       SiteCheck found =
           guarded(
               here,
@@ -233,11 +237,10 @@ final class TaskAdmission {
                       : trainer.check(
                           here,
                           plan ->
-                              policy
-                                  .objectionToSteps(plan.steps() * job.passes())
+                              PolicyChecks.objectionToSteps(policy, plan.steps() * job.passes())
                                   .ifPresent(TaskAdmission::refuseFor)));
       // Two counts that differ by one tell of one person.
-      return policy.givesStatistics()
+      return PolicyChecks.givesStatistics(policy)
           ? found
           : new SiteCheck(
               null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
@@ -246,15 +249,16 @@ final class TaskAdmission {
     }
   }
 
-  static PrivacyAccount.Terms privateTerms(
+  static PrivateTerms privateTerms(
       JobSpec job,
       SitePolicy policy,
       SiteTraining training,
       Supplier<PrivateData> data,
-      PrivacyAccount account) {
-    PrivacyAccount.Terms terms =
-        account.terms(job.rounds() == 0 ? job : training.chosen(job), data);
-    policy.objectionToSteps(terms.job().local().steps()).ifPresent(TaskAdmission::refuseFor);
+      SpendAccount account) {
+    PrivateTerms terms =
+        account.terms(job.rounds() == 0 ? job : TrainingChoices.chosen(training, job), data);
+    PolicyChecks.objectionToSteps(policy, terms.job().local().steps())
+        .ifPresent(TaskAdmission::refuseFor);
     return terms;
   }
 
@@ -267,10 +271,10 @@ final class TaskAdmission {
       SitePolicy policy,
       SiteTraining training,
       LocalTrainer trainer,
-      PrivacyAccount account) {
+      SpendAccount account) {
     SiteCheck check = new SiteCheck(null, null);
     try {
-      policy.objectionToModel(job).ifPresent(TaskAdmission::refuseFor);
+      PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
       PrivateData data = records(job, trainer);
       check =
           new SiteCheck(
@@ -286,7 +290,7 @@ final class TaskAdmission {
   static List<DataProblem> privateFindings(SiteConfig site, JobSpec job, SiteData data) {
     ModelTrainer trainer = new ModelTrainer(null, data);
     SiteCheck check =
-        checkPrivate(job, site.policy(), site.training(), trainer, PrivacyAccount.read(site));
+        checkPrivate(job, site.policy(), site.training(), trainer, SpendAccount.read(site));
     if (check.refusal() != null) {
       return List.of(new DataProblem(DataProblem.Severity.REFUSED, null, null, check.refusal()));
     }

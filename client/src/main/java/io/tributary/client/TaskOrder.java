@@ -21,7 +21,7 @@ record TaskOrder(
     Digest jobDigest,
     Manifest model,
     UpdateTerms terms,
-    SiteMasks.Masking masking,
+    Masking masking,
     String context,
     boolean oldMetrics) {
   TaskOrder(
@@ -29,12 +29,12 @@ record TaskOrder(
       Digest jobDigest,
       Manifest model,
       UpdateTerms terms,
-      SiteMasks.Masking masking,
+      Masking masking,
       String context) {
     this(id, jobDigest, model, terms, masking, context, false);
   }
 
-  TaskOrder masked(SiteMasks.Masking with, String within) {
+  TaskOrder masked(Masking with, String within) {
     return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics);
   }
 

@@ -255,8 +255,7 @@ public record UpdateExplanation(
       LocalTrainer trainer,
       JobSpec job,
       WireLimits limits) {
-    policy
-        .objectionToModel(job)
+    PolicyChecks.objectionToModel(policy, job)
         .ifPresent(
             why -> {
               throw new TaskRefusedException(why);
@@ -293,7 +292,8 @@ public record UpdateExplanation(
     }
     List<String> members = job.privacy().members();
     Set<String> trusted =
-        new HashSet<>(policy.trustedSites() == null ? Set.of() : policy.trusted().keySet());
+        new HashSet<>(
+            policy.trustedSites() == null ? Set.of() : TrustedSites.trusted(policy).keySet());
     trusted.add(identity.site().value());
     int size =
         members == null
@@ -337,12 +337,12 @@ public record UpdateExplanation(
 
   private static UpdateExplanation ofPrivate(
       SiteName site, SiteConfig config, LocalTrainer trainer, JobSpec job, WireLimits limits) {
-    PrivacyAccount account = PrivacyAccount.read(config);
+    SpendAccount account = SpendAccount.read(config);
     String refusal =
         TaskAdmission.checkPrivate(job, config.policy(), config.training(), trainer, account)
             .refusal();
     try {
-      PrivacyAccount.Terms terms =
+      PrivateTerms terms =
           TaskAdmission.privateTerms(
               job, config.policy(), config.training(), () -> trainer.records(job), account);
       return explained(
@@ -373,19 +373,19 @@ public record UpdateExplanation(
       LocalTrainer trainer,
       JobSpec job,
       WireLimits limits) {
-    Optional<String> objection = policy.objectionToModel(job);
+    Optional<String> objection = PolicyChecks.objectionToModel(policy, job);
     if (objection.isPresent()) {
       // Such a job may be made to be costly: it is not looked at any further, as in the session.
       throw new TaskRefusedException(objection.get());
     }
-    LocalPlan plan = trainer.plan(training.chosen(job));
+    LocalPlan plan = trainer.plan(TrainingChoices.chosen(training, job));
     return explained(
         site,
         job,
         policy,
         training,
         new UpdateTerms(job, plan, limits),
-        policy.objectionToSteps(plan.steps() * job.passes()).orElse(null),
+        PolicyChecks.objectionToSteps(policy, plan.steps() * job.passes()).orElse(null),
         null);
   }
 
@@ -424,16 +424,18 @@ public record UpdateExplanation(
         plan.exampleCount(),
         terms.weight(),
         plan.steps() * job.passes(),
-        training.stepsOrigin(job),
-        job.trainingMetrics().stream().filter(policy::lets).toList(),
+        TrainingChoices.stepsOrigin(training, job),
+        job.trainingMetrics().stream().filter(metric -> PolicyChecks.lets(policy, metric)).toList(),
         plan.evaluationExamples(),
         SITE_MESSAGES.stream().map(UpdateExplanation::explain).toList(),
         STAYS_HOME,
         privacy,
         List.of(),
-        Stream.of(SitePolicy.LOSS, SitePolicy.SCORES).filter(name -> !policy.lets(name)).toList(),
+        Stream.of(PolicyChecks.LOSS, PolicyChecks.SCORES)
+            .filter(name -> !PolicyChecks.lets(policy, name))
+            .toList(),
         Sha256.hex(offered.toJson()),
-        SitePolicy.modelDigest(offered),
+        PolicyChecks.modelDigest(offered),
         null);
   }
 
@@ -497,7 +499,7 @@ public record UpdateExplanation(
     line(out, "\nWith the update:");
     line(out, "  weight %,d, from %,d training examples here", weight, exampleCount);
     metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
-    if (withheld.contains(SitePolicy.LOSS)) {
+    if (withheld.contains(PolicyChecks.LOSS)) {
       line(out, "\nFor each evaluation: nothing, by policy.metrics.");
     } else if (privacy != null) {
       line(

@@ -25,9 +25,9 @@ import java.util.stream.Collectors;
  * @param chunkBytes length of a chunk of the update
  * @param privacy the records of a private job; else null
  */
-record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivacyAccount.Terms privacy) {
+record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms privacy) {
   /** The terms of a private job: it counts records. */
-  UpdateTerms(PrivacyAccount.Terms privacy, WireLimits limits) {
+  UpdateTerms(PrivateTerms privacy, WireLimits limits) {
     this(
         privacy.job(),
         new LocalPlan(

@@ -164,11 +164,12 @@ class AnalysisRulesTest {
       })
   void thePolicyDecides(String policy, String analysis, String word) {
     assertThat(
-            ConfigReader.readYamlText(
-                    ("{" + policy + "}").getBytes(StandardCharsets.UTF_8),
-                    SitePolicy.class,
-                    "policy")
-                .objectionToModel(job(analysis))
+            PolicyChecks.objectionToModel(
+                    ConfigReader.readYamlText(
+                        ("{" + policy + "}").getBytes(StandardCharsets.UTF_8),
+                        SitePolicy.class,
+                        "policy"),
+                    job(analysis))
                 .orElse("allowed"))
         .contains(word);
   }

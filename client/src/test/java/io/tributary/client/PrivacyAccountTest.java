@@ -87,7 +87,8 @@ class PrivacyAccountTest {
             0,
             budget);
     TaskOrder order =
-        new TaskAdmission(setup, trainer, storage).admit(task, job.toJson(), manifest, held);
+        new TaskAdmission(setup, trainer, config -> SiteTrainers.need(trainer, config), storage)
+            .admit(task, job.toJson(), manifest, held);
     ModelDownload download = new SharedMemory().receive(manifest, false, () -> {});
     download.accept(0, Unpooled.wrappedBuffer(bytes));
     TaskControl control =

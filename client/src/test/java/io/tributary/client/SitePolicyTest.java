@@ -147,13 +147,14 @@ class SitePolicyTest {
   void eachBoundTakesAndRefuses(String key, String takes, String refuses) {
     Function<String, Optional<String>> with =
         value ->
-            policy(
+            PolicyChecks.objectionToModel(
+                policy(
                     key
                         + ": "
                         + value
                             .replace("JOB", Sha256.hex(job.toJson()))
-                            .replace("MODEL", SitePolicy.modelDigest(job)))
-                .objectionToModel(job);
+                            .replace("MODEL", PolicyChecks.modelDigest(job))),
+                job);
     assertThat(with.apply(takes)).isEmpty();
     assertThat(with.apply(refuses).orElseThrow()).contains("policy." + key);
   }
@@ -168,8 +169,8 @@ class SitePolicyTest {
   })
   void quietHoursBeginAndEndWhereTheySay(String hours, String within, String outside) {
     SitePolicy policy = policy("quiet-hours: " + hours);
-    assertThat(policy.quietAt(Instant.parse("2026-12-" + within + ":00Z"))).isPresent();
-    assertThat(policy.quietAt(Instant.parse("2026-12-" + outside + ":00Z"))).isEmpty();
+    assertThat(QuietHours.quietAt(policy, Instant.parse("2026-12-" + within + ":00Z"))).isPresent();
+    assertThat(QuietHours.quietAt(policy, Instant.parse("2026-12-" + outside + ":00Z"))).isEmpty();
     assertThatThrownBy(() -> policy("quiet-hours: x" + hours)).hasMessageContaining("write it as");
   }
 
@@ -198,11 +199,14 @@ class SitePolicyTest {
         JobSpec.fromYaml(
             "{name: s, objective: statistics, round: {cohort: 1}, data: {columns: [x]}}");
     for (String bound : List.of("max-epsilon: 3", "least-sum: 3", "metrics: []", "models: [mlp]")) {
-      assertThat(policy(bound).objectionToModel(asks)).contains(SitePolicy.NO_STATISTICS);
-      assertThat(policy(bound + "\nstatistics: true").objectionToModel(asks)).isEmpty();
+      assertThat(PolicyChecks.objectionToModel(policy(bound), asks))
+          .contains(PolicyChecks.NO_STATISTICS);
+      assertThat(PolicyChecks.objectionToModel(policy(bound + "\nstatistics: true"), asks))
+          .isEmpty();
     }
     for (String bound : List.of("least-cohort: 2", "columns: [y]", "jobs: [t]")) {
-      assertThat(policy(bound + "\nstatistics: true").objectionToModel(asks)).isPresent();
+      assertThat(PolicyChecks.objectionToModel(policy(bound + "\nstatistics: true"), asks))
+          .isPresent();
     }
   }
 }

@@ -37,7 +37,7 @@ final class SiteTrainingTest {
   void aNumberWithinTheRangeTakesTheJobsPlace(int steps) {
     SiteSteps range = new SiteSteps(10, 40);
 
-    JobSpec chosen = new SiteTraining(steps, null).chosen(job(range));
+    JobSpec chosen = TrainingChoices.chosen(new SiteTraining(steps, null), job(range));
 
     assertThat(chosen)
         .isEqualTo(
@@ -60,14 +60,15 @@ final class SiteTrainingTest {
   @Test
   void withoutAChoiceTheJobIsAsItWas() {
     for (JobSpec job : new JobSpec[] {job(null), job(new SiteSteps(10, 40))}) {
-      assertThat(SiteTraining.AS_THE_JOB_SAYS.chosen(job)).isEqualTo(job);
+      assertThat(TrainingChoices.chosen(SiteTraining.AS_THE_JOB_SAYS, job)).isEqualTo(job);
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {9, 41})
   void aNumberOutsideTheRangeIsRefusedWithBoth(int steps) {
-    assertThatThrownBy(() -> new SiteTraining(steps, null).chosen(job(new SiteSteps(10, 40))))
+    assertThatThrownBy(
+            () -> TrainingChoices.chosen(new SiteTraining(steps, null), job(new SiteSteps(10, 40))))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("training.steps is " + steps)
         .hasMessageContaining("local.site-steps are 10 to 40")
@@ -76,7 +77,7 @@ final class SiteTrainingTest {
 
   @Test
   void aJobThatLeavesNoChoiceIsRefused() {
-    assertThatThrownBy(() -> new SiteTraining(5, null).chosen(job(null)))
+    assertThatThrownBy(() -> TrainingChoices.chosen(new SiteTraining(5, null), job(null)))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("training.steps is 5 but the job has no local.site-steps")
         .hasMessageContaining("must remove training.steps");

@@ -1,7 +1,6 @@
 package io.tributary.client.data;
 
 import io.tributary.common.model.Span;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -21,18 +20,6 @@ public record AnnotatedText(String text, String label, Markup markup) {
             ? markup
             : new Markup(
                 cells.get(0).isBlank() ? 0 : cells.get(0).length(), markup.kind(), markup.spans()));
-  }
-
-  /** Of words and as many tags. */
-  static AnnotatedText ofWords(List<String> words, List<String> tags) {
-    List<Span> spans = new ArrayList<>();
-    int start = 0;
-    for (int i = 0; i < words.size(); i++) {
-      spans.add(new Span(start, start + words.get(i).length(), tags.get(i)));
-      start += words.get(i).length() + 1;
-    }
-    return new AnnotatedText(
-        String.join(" ", words), null, new Markup(Markup.NO_PAIR, Markup.Kind.WORDS, spans));
   }
 
   /** Whether it comes from two columns. */

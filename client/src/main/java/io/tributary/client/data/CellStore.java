@@ -63,7 +63,7 @@ final class CellStore {
       bytes.asIntBuffer().put(block);
       spilled.write(bytes.array());
     } catch (IOException e) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           "%s does not fit into memory, nor the rest into %s (%s): make room there, or name another directory by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR"
               .formatted(path, System.getProperty("java.io.tmpdir"), e.getMessage()),
           e);

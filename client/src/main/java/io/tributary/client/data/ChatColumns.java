@@ -1,14 +1,8 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Checks;
-import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Where a row holds its conversation: {@code data.chat} of a site's file. Without {@code messages}
@@ -27,12 +21,6 @@ public record ChatColumns(
   /** Names no column. */
   public static final ChatColumns USUAL = new ChatColumns(null, null, null, null);
 
-  static final List<String> LISTS = List.of("messages", "conversations", "conversation");
-  static final List<String> PROMPTS = List.of("instruction", "prompt", "question", "input");
-  static final List<String> COMPLETIONS = List.of("completion", "output", "response", "answer");
-  private static final List<String> CONTEXTS = List.of("input", "context");
-  private static final List<String> SYSTEMS = List.of("system", "system_prompt");
-
   /** Checks that the columns make one shape. */
   public ChatColumns {
     if ((prompt == null) != (completion == null) || (messages != null && prompt != null)) {
@@ -48,37 +36,5 @@ public record ChatColumns(
                 .formatted(prompt, completion));
       }
     }
-  }
-
-  /**
-   * The columns of a row with these names: the stated ones, or else the usual ones if it has them.
-   */
-  Optional<ChatColumns> among(Collection<String> names) {
-    Vocabulary known = Vocabulary.ofNames(names);
-    Function<List<String>, String> first =
-        usual -> usual.stream().filter(known::contains).findFirst().orElse(null);
-    String ofSystem = system != null ? system : first.apply(SYSTEMS);
-    if (messages != null || prompt != null) {
-      return Optional.of(new ChatColumns(messages, prompt, completion, ofSystem));
-    }
-    if (first.apply(LISTS) != null) {
-      return Optional.of(new ChatColumns(first.apply(LISTS), null, null, ofSystem));
-    }
-    if (first.apply(PROMPTS) == null || first.apply(COMPLETIONS) == null) {
-      return Optional.empty();
-    }
-    List<String> parts =
-        Stream.concat(Stream.of(first.apply(PROMPTS)), CONTEXTS.stream().filter(known::contains))
-            .distinct()
-            .toList();
-    return Optional.of(new ChatColumns(null, parts, first.apply(COMPLETIONS), ofSystem));
-  }
-
-  List<String> names() {
-    return Stream.concat(
-            prompt == null ? Stream.empty() : prompt.stream(),
-            Stream.of(messages, completion, system))
-        .filter(Objects::nonNull)
-        .toList();
   }
 }

@@ -109,7 +109,7 @@ final class ColumnCells {
     lastNumber =
         spelling != null
             ? spelling.number
-            : dates == null ? numeral.exactlyIn(used) : dates.days(text);
+            : dates == null ? numeral.exactlyIn(used) : DateCells.days(dates, text);
     float number = (float) lastNumber;
     boolean absent =
         spelling != null
@@ -190,7 +190,7 @@ final class ColumnCells {
   /** The number that a site's file means by a word for this column, or NaN. */
   float statedNumber(String text) {
     if (dates != null) {
-      return dates.days(text);
+      return DateCells.days(dates, text);
     }
     float number = Numeral.of(text).in(style);
     return Float.isNaN(number) ? Numeral.of(text).in(NumberStyle.BY_CELL) : number;
@@ -202,7 +202,7 @@ final class ColumnCells {
       return spellings.get(wordOf(cell)).text.equals(text);
     }
     if (dates != null) {
-      return cell == unspelled(dates.days(text));
+      return cell == unspelled(DateCells.days(dates, text));
     }
     Numeral numeral = Numeral.of(text);
     return Stream.of(NumberStyle.values()).anyMatch(any -> cell == unspelled(numeral.in(any)));

@@ -120,7 +120,10 @@ record ConllColumns(int width, int word, int tag, boolean numbered, List<Integer
     try (InputStream in = UnpackedBytes.of(file)) {
       byte[] head = in.readNBytes(SAMPLE);
       String sample =
-          new String(head, EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8).charset());
+          new String(
+              head,
+              DecodingReader.charset(
+                  EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8)));
       return sample.strip().lines().anyMatch(String::isBlank)
           && !sample.startsWith("{")
           && mostly(rows(sample), row -> row.length > 1 && Stream.of(row).anyMatch(Tag::isEvident))

@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.common.model.Span;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;
@@ -95,11 +96,23 @@ final class ConllRows {
 
   private void endSentence() throws IOException {
     if (!broken && !words.isEmpty()) {
-      sink.row(file, firstLine, AnnotatedText.ofWords(words, tags));
+      sink.row(file, firstLine, ofWords(words, tags));
     }
     words.clear();
     tags.clear();
     characters = 0;
     broken = false;
+  }
+
+  /** Of words and as many tags. */
+  static AnnotatedText ofWords(List<String> words, List<String> tags) {
+    List<Span> spans = new ArrayList<>();
+    int start = 0;
+    for (int i = 0; i < words.size(); i++) {
+      spans.add(new Span(start, start + words.get(i).length(), tags.get(i)));
+      start += words.get(i).length() + 1;
+    }
+    return new AnnotatedText(
+        String.join(" ", words), null, new Markup(Markup.NO_PAIR, Markup.Kind.WORDS, spans));
   }
 }

@@ -52,14 +52,15 @@ final class ConversationFiles {
                 stated.columns(),
                 stated.decimalComma())
             .anyMatch(Objects::nonNull)
-        || (stated.format() != null && !TextColumns.hasRows(stated.format()))
+        || (stated.format() != null && !FileFormats.hasRows(stated.format()))
         || (stated.chat() == null
-            && (!Files.exists(stated.location()) || Pictures.areAt(stated.location())))) {
+            && (!Files.exists(SourceKeys.location(stated))
+                || DataFormat.at(SourceKeys.location(stated)) == DataFormat.IMAGES))) {
       return Optional.empty();
     }
-    List<Path> files = DataFiles.at(stated.location());
+    List<Path> files = DataFiles.at(SourceKeys.location(stated));
     List<Path> withRows =
-        files.stream().filter(file -> TextColumns.hasRows(format(file, stated))).toList();
+        files.stream().filter(file -> FileFormats.hasRows(format(file, stated))).toList();
     Map<String, Object> keys = Kinds.parameters(stated);
     keys.putIfAbsent("chat", ChatColumns.USUAL);
     keys.putIfAbsent(
@@ -81,7 +82,8 @@ final class ConversationFiles {
 
   /** By its ending; a stated format holds for other endings. */
   private static DataFormat format(Path file, DataSource source) {
-    DataFormat found = DataFormat.isJson(file) ? DataFormat.JSON_LINES : source.formatOf(file);
+    DataFormat found =
+        FileFormats.isJson(file) ? DataFormat.JSON_LINES : SourceKeys.formatOf(source, file);
     return found == DataFormat.TEXT && source.format() != null ? source.format() : found;
   }
 
@@ -92,8 +94,8 @@ final class ConversationFiles {
         return true;
       }
       // Opening a table as rows takes a pass over all of it.
-      if (!BinaryTables.endings().contains(DataFormat.ending(file))
-          && Stream.concat(ChatColumns.LISTS.stream(), ChatColumns.PROMPTS.stream())
+      if (!BinaryTables.endings().contains(FileFormats.ending(file))
+          && Stream.concat(ChatColumnNames.LISTS.stream(), ChatColumnNames.PROMPTS.stream())
               .noneMatch(head::contains)) {
         return false;
       }
@@ -108,8 +110,7 @@ final class ConversationFiles {
           rows,
           (in, line, row) -> {
             boolean is =
-                ChatColumns.USUAL
-                    .among(row.keySet())
+                ChatColumnNames.among(ChatColumns.USUAL, row.keySet())
                     .filter(columns -> isOne(row, columns))
                     .isPresent();
             if (is || seen.incrementAndGet() == SAMPLED_ROWS) {
@@ -137,9 +138,10 @@ final class ConversationFiles {
    * the more must the row look like prose.
    */
   private static boolean isOne(Map<String, JsonRows.Value> row, ChatColumns columns) {
-    JsonRows.Value first = TextFiles.value(row, columns.names().get(0));
+    JsonRows.Value first = JsonRows.value(row, ChatColumnNames.names(columns).get(0));
     long others =
-        row.keySet().stream().filter(name -> !name.isEmpty()).count() - columns.names().size();
+        row.keySet().stream().filter(name -> !name.isEmpty()).count()
+            - ChatColumnNames.names(columns).size();
     if (first == null) {
       return false;
     }
@@ -154,7 +156,7 @@ final class ConversationFiles {
     if (others <= 1) {
       return isProse(first) || (telling && !Numeral.of(first.cell().strip()).isNumber());
     }
-    JsonRows.Value answer = TextFiles.value(row, columns.completion());
+    JsonRows.Value answer = JsonRows.value(row, columns.completion());
     return telling
         && isProse(first)
         && answer != null
@@ -173,7 +175,7 @@ final class ConversationFiles {
       throws IOException {
     String head = head(file);
     if (format(file, source) == DataFormat.JSON_LINES && !head.isBlank()) {
-      if (DataFormat.ending(file).equals("jsonl") && JSON_ARRAY.matcher(head).lookingAt()) {
+      if (FileFormats.ending(file).equals("jsonl") && JSON_ARRAY.matcher(head).lookingAt()) {
         throw new BadTextException(
             "begins with a list, but JSON Lines has an object on each line: if it is one list, rename it to .json");
       }
@@ -199,10 +201,9 @@ final class ConversationFiles {
         file,
         names -> {
           for (String name :
-              stated
-                  .among(names)
-                  .orElseThrow(() -> new BadTextException(ConversationRow.hasNone(names)))
-                  .names()) {
+              ChatColumnNames.names(
+                  ChatColumnNames.among(stated, names)
+                      .orElseThrow(() -> new BadTextException(ConversationRow.hasNone(names))))) {
             int unusedFound = Rows.column(names, name, "data.chat");
           }
           return (in, line, cells) -> {

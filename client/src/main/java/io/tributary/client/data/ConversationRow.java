@@ -52,8 +52,7 @@ final class ConversationRow {
   static String text(Map<String, JsonRows.Value> row, ChatColumns stated) throws BadTextException {
     ConversationRow read = new ConversationRow(row);
     read.addAll(
-        stated
-            .among(row.keySet())
+        ChatColumnNames.among(stated, row.keySet())
             .orElseThrow(() -> new BadTextException("the row " + hasNone(row.keySet()))));
     return read.messages.stream().allMatch(message -> message.content().isBlank())
         ? ""
@@ -62,12 +61,14 @@ final class ConversationRow {
 
   static String hasNone(Collection<String> names) {
     return "has neither messages, nor prompt and completion, nor instruction and output, but only %s: name the columns by data.chat (--prompt-column and --completion-column)"
-        .formatted(Rows.shown(names));
+        .formatted(DataErrors.shown(names));
   }
 
   private void addAll(ChatColumns columns) throws BadTextException {
     for (String key : UNSUPPORTED) {
-      if (row.containsKey(key) && !columns.names().contains(key) && cell(key).isContainerNode()) {
+      if (row.containsKey(key)
+          && !ChatColumnNames.names(columns).contains(key)
+          && cell(key).isContainerNode()) {
         requireEmpty(key, cell(key));
       }
     }
@@ -106,7 +107,7 @@ final class ConversationRow {
   }
 
   private JsonNode cell(String name) throws BadTextException {
-    JsonRows.Value value = TextFiles.value(row, name);
+    JsonRows.Value value = JsonRows.value(row, name);
     if (value == null) {
       throw new BadTextException("the object has no key " + name + ", which data.chat names");
     }
@@ -152,7 +153,8 @@ final class ConversationRow {
       throw new BadTextException(
           "%s has %s: it must be system, user or assistant"
               .formatted(
-                  where, name.isEmpty() ? "no role" : "the role " + Rows.shown(List.of(name))));
+                  where,
+                  name.isEmpty() ? "no role" : "the role " + DataErrors.shown(List.of(name))));
     }
     for (String key : UNSUPPORTED) {
       requireEmpty(key, message.path(key));

@@ -41,7 +41,7 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
     String head = head(in, firstLine + 2L * TableHead.SAMPLED_ROWS);
     Matcher hint = EXCEL_HINT.matcher(head);
     boolean hinted = hint.lookingAt();
-    String candidates = String.valueOf(source.delimiterOf(file));
+    String candidates = String.valueOf(SourceKeys.delimiterOf(source, file));
     if (source.delimiter() == null) {
       candidates = hinted ? hint.group(1) : candidates + ",;\t|";
     }
@@ -90,7 +90,7 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
       }
       RawRow first = head.first();
       if (!spaced
-          && source.hasHeader()
+          && SourceKeys.hasHeader(source)
           && first.extent() > 1
           && Arrays.stream(first.cells(), 1, first.extent())
               .allMatch(cell -> cell.startsWith(" "))) {

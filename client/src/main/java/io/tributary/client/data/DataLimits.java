@@ -6,7 +6,7 @@ import io.tributary.common.config.Kinds;
  * Every bound on what a site reads, in one place. What is counted is bounded before it is held.
  *
  * @param maxBytes of all texts together, as UTF-8
- * @param heapBytes of which a {@link #HEAP_SHARE share} may be texts
+ * @param heapBytes of which a quarter may be texts
  * @param maxFiles that they are spread over
  * @param maxDepth of directories in directories
  * @param maxFileBytes of one file with columns or JSON lines; other columns need not be held
@@ -29,14 +29,6 @@ public record DataLimits(
     int maxLabels,
     int maxLabelChars,
     int maxProblems) {
-  /** Texts may take one part of so many of the heap: models and updates need the rest. */
-  static final int HEAP_SHARE = 4;
-
-  /** Heap that a text takes beside its bytes, in each of the two forms that a site holds. */
-  static final int BYTES_A_TEXT = 64;
-
-  /** More than there are human genes. */
-  static final int MAX_COLUMNS = 100_000;
 
   /** For a heap of this size. */
   public static DataLimits forHeap(long heapBytes) {
@@ -48,7 +40,7 @@ public record DataLimits(
         4L << 30,
         2_000_000,
         4 << 20,
-        MAX_COLUMNS,
+        MemoryBounds.MAX_COLUMNS,
         10_000,
         200,
         100);
@@ -67,10 +59,5 @@ public record DataLimits(
   /** Most rows of a table: its cells may lie on disk, but lists of its rows are held. */
   long maxTableRows() {
     return Math.min(1 << 30, heapBytes / 48);
-  }
-
-  /** Bytes of texts that fit into this heap. */
-  long room() {
-    return heapBytes / HEAP_SHARE;
   }
 }

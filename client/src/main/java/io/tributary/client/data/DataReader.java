@@ -41,20 +41,20 @@ public final class DataReader {
 
   /** The same, and tells {@code sites} the site of each row unless it is null. */
   static DataReading read(DataSource stated, DataLimits limits, SiteColumn sites) {
-    DataSource source = stated.asConversations().orElseGet(stated::completed);
+    DataSource source = stated.asConversations().orElseGet(() -> SourceKeys.completed(stated));
     if (source.holdsTable()) {
       throw new UserErrorException(
           Kind.USAGE,
           "data.text is missing: data.format is %s, so name the column with the text (or state data.format: text)"
               .formatted(source.format()));
     }
-    List<Path> files = DataFiles.at(source.location(), limits);
+    List<Path> files = FileListing.at(SourceKeys.location(source), limits);
     DataProblems problems = new DataProblems(limits.maxProblems());
-    TextCollector collector = new TextCollector(source, limits, problems);
+    TextCollector collector = new TextCollector(source, limits, problems, Records::person);
     TextFiles texts = new TextFiles(collector, sites);
     if (!source.format().hasColumns()
         && source.format() != DataFormat.CONLL
-        && source.encoding().charset().equals(StandardCharsets.UTF_8)) {
+        && DecodingReader.charset(source.encoding()).equals(StandardCharsets.UTF_8)) {
       expectPlain(files, collector);
     }
     for (Path file : files) {
@@ -69,12 +69,13 @@ public final class DataReader {
             "cannot be read (" + OneLine.of(e) + "): check that it is there and readable");
       }
     }
-    TextDataset dataset = collector.dataset();
+    TextDataset dataset = collector.dataset(TextDataset::new);
     if (dataset == null && !problems.anyUnreadable()) {
       problems.unreadable(null, null, nothingIn(source, collector));
     } else if (collector.withoutLabel() > 0) {
       problems.warn(
-          source.location(), "texts without a label are left out: " + collector.withoutLabel());
+          SourceKeys.location(source),
+          "texts without a label are left out: " + collector.withoutLabel());
     }
     collector
         .ownLabels()
@@ -82,7 +83,7 @@ public final class DataReader {
             (label, count) -> {
               if (Words.isMissing(source.labelFor(label))) {
                 problems.warn(
-                    source.location(),
+                    SourceKeys.location(source),
                     "texts with the label %s are left out, unless the job has that class: %d"
                         .formatted(label, count));
               }
@@ -114,7 +115,7 @@ public final class DataReader {
         total += size;
         texts += size > 0 ? 1 : 0;
       } catch (IOException e) {
-        throw DataFiles.unreadable(file, e);
+        throw DataErrors.unreadable(file, e);
       }
     }
     collector.expect(total + Math.max(0, texts - 1)); // one newline between each two
@@ -127,11 +128,11 @@ public final class DataReader {
     }
     if (source.text() != null && collector.rows() > 0) {
       return "%s is empty in every row of %s: name the right column in data.text"
-          .formatted(Rows.shown(source.text()), source.path());
+          .formatted(DataErrors.shown(source.text()), source.path());
     }
     return "data path "
         + source.path()
-        + (Files.isDirectory(source.location()) ? " holds no text" : " is empty")
+        + (Files.isDirectory(SourceKeys.location(source)) ? " holds no text" : " is empty")
         + " (files whose names start with a dot are left out): put texts there, as "
         + source.format();
   }
@@ -139,8 +140,8 @@ public final class DataReader {
   /** A directory is never taken for a table by its files, so its owner may have meant another. */
   private static void warnOfTables(DataSource stated, List<Path> files, DataProblems problems) {
     long tables =
-        files.stream().filter(file -> TextColumns.hasRows(DataFormat.ofFile(file))).count();
-    if (stated.format() == null && tables > 0 && Files.isDirectory(stated.location())) {
+        files.stream().filter(file -> FileFormats.hasRows(FileFormats.ofFile(file))).count();
+    if (stated.format() == null && tables > 0 && Files.isDirectory(SourceKeys.location(stated))) {
       problems.warn(
           null,
           tables

@@ -6,11 +6,9 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
-import io.tributary.common.tags.Tag;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
@@ -201,7 +199,7 @@ public record DataSource(
     }
     if (chat != null
         && (Stream.of(text, label, labels, columns, decimalComma).anyMatch(Objects::nonNull)
-            || (format != null && !TextColumns.hasRows(format)))) {
+            || (format != null && !FileFormats.hasRows(format)))) {
       throw new IllegalArgumentException(
           "data.chat is for conversations in csv or json-lines: it does not go with another data.format, or with data.text, label, labels, columns or decimal-comma");
     }
@@ -307,7 +305,9 @@ public record DataSource(
 
   /** Whether what is there has columns, none of which is named as a text. */
   public boolean holdsTable() {
-    return text == null && asConversations().isEmpty() && completed().format().hasColumns();
+    return text == null
+        && asConversations().isEmpty()
+        && SourceKeys.completed(this).format().hasColumns();
   }
 
   /** The same with {@code chat} and a format, if it holds conversations. */
@@ -346,19 +346,6 @@ public record DataSource(
     return keys;
   }
 
-  /** The format of one of its files by its ending, or by its tabs if it is the only one. */
-  DataFormat formatOf(Path file) {
-    DataFormat found = DataFormat.ofFile(file);
-    return found == DataFormat.TEXT && file.equals(location()) && DataFormat.isTabbedText(this)
-        ? DataFormat.CSV
-        : found;
-  }
-
-  /** The markers that {@link #missingValues} adds. */
-  Vocabulary statedMissing() {
-    return Vocabulary.ofValues(missingValues == null ? List.of() : missingValues);
-  }
-
   /** What is at a path, read as its kind is read by default. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   public static DataSource of(String path) {
@@ -378,31 +365,6 @@ public record DataSource(
         directory.resolve(path).normalize().toString());
   }
 
-  /**
-   * The same with its format filled in from what is there.
-   *
-   * @throws UserErrorException if the keys do not fit it
-   */
-  DataSource completed() {
-    if (format != null) {
-      return this;
-    }
-    DataFormat found = DataFormat.at(location());
-    if (found == DataFormat.FOLDERS && DataFormat.holdsOnlyConll(location())) {
-      found = DataFormat.CONLL;
-    }
-    try {
-      return Kinds.with(this, "format", found == DataFormat.TEXT ? formatOf(location()) : found);
-    } catch (IllegalArgumentException e) {
-      throw new UserErrorException(UserErrorException.Kind.USAGE, e.getMessage(), e);
-    }
-  }
-
-  /** {@link #path} as one. */
-  Path location() {
-    return Path.of(path);
-  }
-
   /** The job's word for a label of this site. */
   public String labelFor(String own) {
     if (labels == null) {
@@ -413,31 +375,6 @@ public record DataSource(
     }
     int at = Vocabulary.ofValues(labels.keySet()).indexOf(own);
     return at < 0 ? own : List.copyOf(labels.values()).get(at);
-  }
-
-  /** The same for a tag, which is mapped whole or by its entity type. */
-  String tagFor(String own) {
-    Tag tag = Tag.of(own);
-    if (!labelFor(own).equals(own) || !own.endsWith(tag.type())) {
-      return labelFor(own);
-    }
-    String type = labelFor(tag.type());
-    return type.equals(Tag.OUTSIDE)
-        ? type
-        : own.substring(0, own.length() - tag.type().length()) + type;
-  }
-
-  /** The stated delimiter, or else the likeliest for a file's ending. */
-  char delimiterOf(Path file) {
-    if (delimiter == null) {
-      return DataFormat.ending(file).equals("tsv") ? '\t' : ',';
-    }
-    return delimiter.equals("tab") ? '\t' : delimiter.charAt(0);
-  }
-
-  /** Whether the first row names the columns. */
-  boolean hasHeader() {
-    return header == null || header;
   }
 
   private static void requireColumns(List<String> text) {

@@ -102,7 +102,7 @@ public final class DataWatch implements AutoCloseable {
     if (source.database() != null) {
       digest.update(LocalDate.now(ZoneOffset.UTC).toString().getBytes(StandardCharsets.UTF_8));
     }
-    for (Path file : DataFiles.at(source.location(), limits)) {
+    for (Path file : FileListing.at(SourceKeys.location(source), limits)) {
       BasicFileAttributes seen = Files.readAttributes(file, BasicFileAttributes.class);
       String line =
           file + "\0" + seen.size() + "\0" + seen.lastModifiedTime() + "\0" + seen.fileKey() + "\0";

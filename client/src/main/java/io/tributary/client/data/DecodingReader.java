@@ -5,9 +5,11 @@ import java.io.InputStream;
 import java.io.Reader;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
+import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
@@ -44,8 +46,7 @@ final class DecodingReader extends Reader {
     this.encoding = encoding;
     this.maxBytes = maxBytes;
     this.decoder =
-        encoding
-            .charset()
+        charset(encoding)
             .newDecoder()
             .onMalformedInput(CodingErrorAction.REPORT)
             .onUnmappableCharacter(CodingErrorAction.REPORT);
@@ -143,5 +144,17 @@ final class DecodingReader extends Reader {
   @Override
   public void close() throws IOException {
     in.close();
+  }
+
+  static Charset charset(TextEncoding encoding) {
+    return switch (encoding) {
+      case UTF_8, AUTO -> StandardCharsets.UTF_8;
+      case ISO_8859_1 -> StandardCharsets.ISO_8859_1;
+      case WINDOWS_1252 -> Charset.forName("windows-1252");
+      case UTF_16 -> StandardCharsets.UTF_16;
+      case UTF_16LE -> StandardCharsets.UTF_16LE;
+      case WINDOWS_1250 -> Charset.forName("windows-1250");
+      case WINDOWS_1251 -> Charset.forName("windows-1251");
+    };
   }
 }

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
 import java.io.FilterReader;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -180,5 +182,14 @@ final class JsonRows {
     }
 
     return values;
+  }
+
+  /** What an object holds under a key, however that is spelled; or null. */
+  static Value value(Map<String, Value> object, String key) {
+    if (object.containsKey(key)) {
+      return object.get(key);
+    }
+    int at = Vocabulary.ofNames(object.keySet()).indexOf(key);
+    return at < 0 ? null : List.copyOf(object.values()).get(at);
   }
 }

@@ -16,9 +16,9 @@ final class JsonTexts {
   /** Reads the keys that a source names. A missing label is empty. */
   static AnnotatedText of(DataSource source, Map<String, JsonRows.Value> object)
       throws BadTextException {
-    JsonRows.Value label = source.label() == null ? null : TextFiles.value(object, source.label());
+    JsonRows.Value label = source.label() == null ? null : JsonRows.value(object, source.label());
     boolean missing = label == null || label.kind() == JsonToken.VALUE_NULL;
-    JsonRows.Value first = TextFiles.value(object, source.text().get(0));
+    JsonRows.Value first = JsonRows.value(object, source.text().get(0));
     if (source.text().size() == 1 && isList(first) && (missing || isList(label))) {
       return words(source, first.tree(), missing ? null : label.tree());
     }
@@ -32,7 +32,7 @@ final class JsonTexts {
           texts,
           columns,
           columns.stream()
-              .map(key -> TextFiles.value(object, key))
+              .map(key -> JsonRows.value(object, key))
               .map(cell -> cell == null ? "" : cell.cell())
               .toList());
     }
@@ -54,7 +54,7 @@ final class JsonTexts {
       throws BadTextException {
     List<String> parts = new ArrayList<>();
     for (String name : source.text()) {
-      JsonRows.Value value = TextFiles.value(object, name);
+      JsonRows.Value value = JsonRows.value(object, name);
       if (value == null) {
         throw new BadTextException("the object has no key " + name + ", which data.text names");
       }
@@ -78,7 +78,7 @@ final class JsonTexts {
     List<String> words = list.valueStream().map(JsonNode::asText).toList();
     if (tags == null) {
       return source.label() == null
-          ? AnnotatedText.ofWords(words, Collections.nCopies(words.size(), ""))
+          ? ConllRows.ofWords(words, Collections.nCopies(words.size(), ""))
           : new AnnotatedText(String.join(" ", words), "", Markup.NONE);
     }
     if (tags.size() != words.size()) {
@@ -86,13 +86,13 @@ final class JsonTexts {
           "%s has %d words but %s has %d tags: give each word one tag"
               .formatted(key, words.size(), source.label(), tags.size()));
     }
-    return AnnotatedText.ofWords(words, names(source.label(), tags));
+    return ConllRows.ofWords(words, names(source.label(), tags));
   }
 
   private static Markup markup(String key, List<String> texts, JsonNode list)
       throws BadTextException {
     if (!list.path(0).isContainerNode()) {
-      return Markup.ofLabels(names(key, list));
+      return Markups.ofLabels(names(key, list));
     }
     if (texts.size() > 1) {
       throw new BadTextException(

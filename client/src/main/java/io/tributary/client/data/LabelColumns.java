@@ -37,6 +37,6 @@ final class LabelColumns {
                     .formatted(labels.get(i), OneLine.of(cell)));
       }
     }
-    return AnnotatedText.ofColumns(texts, null, Markup.ofLabels(chosen));
+    return AnnotatedText.ofColumns(texts, null, Markups.ofLabels(chosen));
   }
 }

@@ -6,7 +6,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator;
 
 /**
  * What a row says of its text beyond one label.
@@ -25,9 +24,6 @@ public record Markup(int firstLength, Kind kind, List<Span> spans) {
   public static final String NO_CLASSES =
       "tags, spans or lists of labels, but a classifier takes one label for a text: the job must state data.entities, or objective: token-classification or multi-label";
 
-  /** Heap that a markup takes, and each of its spans. */
-  private static final int PART_BYTES = 32;
-
   /** What the spans are. */
   public enum Kind {
     NONE,
@@ -43,29 +39,9 @@ public record Markup(int firstLength, Kind kind, List<Span> spans) {
     spans = List.copyOf(spans);
   }
 
-  static Markup ofLabels(List<String> labels) {
-    return new Markup(
-        NO_PAIR, Kind.LABELS, labels.stream().map(label -> new Span(0, 0, label)).toList());
-  }
-
   /** The label of each span. */
   public List<String> labels() {
     return spans.stream().map(Span::label).toList();
-  }
-
-  Markup renamed(UnaryOperator<String> names) {
-    return spans.isEmpty()
-        ? this
-        : new Markup(
-            firstLength,
-            kind,
-            spans.stream()
-                .map(span -> new Span(span.start(), span.end(), names.apply(span.label())))
-                .toList());
-  }
-
-  long heapBytes() {
-    return equals(NONE) ? 0 : PART_BYTES * (1L + spans.size());
   }
 
   void write(DataOutputStream out) throws IOException {

@@ -80,7 +80,7 @@ final class NumberStyles {
   NumberStyle of(Path in, int column) {
     NumberStyle[] found = styles.get(in);
     if (found == null || column >= found.length) {
-      throw Rows.failed(in + " has changed while it was read: try again", null);
+      throw DataErrors.failed(in + " has changed while it was read: try again", null);
     }
     return found[column];
   }

@@ -50,14 +50,14 @@ public final class NumericTable {
     for (int c = 0; c < table.names().size(); c++) {
       if ((c == label || read.contains(table.names().get(c)))
           && table.decisions().dependsOnOtherRows(c)) {
-        throw Rows.failed(
+        throw DataErrors.failed(
             "%s has numbers like 1,234 or 1.234 in %s: for a trainer, save them with a decimal point and no thousands separators"
                 .formatted(source.path(), table.names().get(c)),
             null);
       }
     }
     if (table.decisions().leavesOutRows()) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           source.path() + " has a row of totals or a note: for a trainer, remove it", null);
     }
     Map<String, Double> ranges = new TreeMap<>();
@@ -81,7 +81,7 @@ public final class NumericTable {
   public static NumericTable of(Table table, int[] rows, NumericSource source) {
     int width = table.names().size();
     if (width < 2) {
-      throw Rows.failed(source.path() + " has 1 columns but needs numbers and a label", null);
+      throw DataErrors.failed(source.path() + " has 1 columns but needs numbers and a label", null);
     }
     int label = source.label() == null ? width - 1 : table.column(source.label(), "data.label");
     int[] columns =
@@ -91,12 +91,12 @@ public final class NumericTable {
                 .mapToInt(name -> table.column(name, "data.features"))
                 .toArray();
     if (IntStream.of(columns).anyMatch(i -> i == label)) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           "data.features has " + table.names().get(label) + ", which is the label", null);
     }
-    if (rows.length * ((long) columns.length * Float.BYTES + DataLimits.BYTES_A_TEXT)
-        > DataLimits.standard().room()) {
-      throw Rows.failed(
+    if (rows.length * ((long) columns.length * Float.BYTES + MemoryBounds.BYTES_A_TEXT)
+        > MemoryBounds.room(DataLimits.standard())) {
+      throw DataErrors.failed(
           source.path() + " has more rows than fit: raise -Xmx, or name a file with fewer", null);
     }
     IntStream.concat(IntStream.of(columns), IntStream.of(label))
@@ -105,7 +105,7 @@ public final class NumericTable {
         .forEach(
             doubt -> {
               if (doubt.severity() != DataProblem.Severity.WARNING) {
-                throw Rows.failed(doubt.toString(), null);
+                throw DataErrors.failed(doubt.toString(), null);
               }
               LOG.warn("{}", doubt);
             });
@@ -115,7 +115,7 @@ public final class NumericTable {
       for (int i = 0; i < columns.length; i++) {
         features[r][i] = table.cellsOf(columns[i]).number(cells[columns[i]]);
         if (!Float.isFinite(features[r][i])) {
-          throw Rows.failed(
+          throw DataErrors.failed(
               "%s, line %s, has \"%s\" where a number is needed: no network can learn from it"
                   .formatted(
                       table.file(rows[r]),

@@ -58,7 +58,7 @@ public final class Pictures {
   public static void read(DataSource source, DataLimits limits, Sink sink) {
     List<String> broken = new ArrayList<>();
     List<Path> multiFrame = new ArrayList<>();
-    for (Path file : ImageFiles.among(DataFiles.at(source.location(), limits))) {
+    for (Path file : ImageFiles.among(FileListing.at(SourceKeys.location(source), limits))) {
       String name = file.getFileName().toString();
       try {
         if (name.matches(".*" + IDX)) {
@@ -68,7 +68,8 @@ public final class Pictures {
               source.resize(),
               sink);
         } else if (!name.matches(".*labels[-.]idx1-ubyte(\\.gz)?")) {
-          String label = Objects.toString(DataFiles.folder(source.location(), file), "");
+          String label =
+              Objects.toString(FileListing.folder(SourceKeys.location(source), file), "");
           Images.read(
               file,
               (pixels, frame) -> {
@@ -91,7 +92,7 @@ public final class Pictures {
       }
     }
     if (!broken.isEmpty()) {
-      throw Rows.failed(String.join("\n  ", broken), null);
+      throw DataErrors.failed(String.join("\n  ", broken), null);
     }
     if (!multiFrame.isEmpty()) {
       LOG.warn(
@@ -135,7 +136,7 @@ public final class Pictures {
     InputStream in = new BufferedInputStream(Files.newInputStream(file));
     try {
       return new DataInputStream(
-          DataFormat.ending(file).equals("gz")
+          FileFormats.ending(file).equals("gz")
               ? new BufferedInputStream(new GZIPInputStream(in, 1 << 16), 1 << 16)
               : in);
     } catch (IOException e) {

@@ -16,7 +16,7 @@ final class RowLimit extends FilterReader {
    * A cell takes far more heap than its characters. Beyond the columns, this leaves room for the
    * commas of a long text.
    */
-  private static final int MAX_DELIMITERS = 3 * DataLimits.MAX_COLUMNS;
+  private static final int MAX_DELIMITERS = 3 * MemoryBounds.MAX_COLUMNS;
 
   private final int maxRowChars;
   private final char delimiter;
@@ -56,7 +56,7 @@ final class RowLimit extends FilterReader {
     if (delimiters > MAX_DELIMITERS) {
       throw new BadTextException(
           "the row has more than %d delimiters, and the bound is %d columns: is a quote not closed?"
-              .formatted(MAX_DELIMITERS, DataLimits.MAX_COLUMNS));
+              .formatted(MAX_DELIMITERS, MemoryBounds.MAX_COLUMNS));
     }
     if (exceeded()) {
       throw new BadTextException(

@@ -75,7 +75,7 @@ final class RowReader {
    */
   void objects(Path file, Rows.Sink<Map<String, JsonRows.Value>> sink) throws IOException {
     JsonRows rows = new JsonRows(limits, bad);
-    if (DataFormat.isJson(file) && beginsList(file)) {
+    if (FileFormats.isJson(file) && beginsList(file)) {
       rows.readList(file, text(file, "JSON list"), sink);
     } else {
       rows.read(file, text(file, "JSON Lines"), sink);
@@ -221,7 +221,7 @@ final class RowReader {
     } else if (row.width() == 1) {
       remedy +=
           ". If \"%s\" is a note below the table, state data.footer-rows (--footer-rows)"
-              .formatted(Rows.shown(List.of(row.cells())));
+              .formatted(DataErrors.shown(List.of(row.cells())));
     }
     return "the row has %s columns but the first row has %s: %s"
         .formatted(row.width(), row.width() == width ? names : width, remedy);

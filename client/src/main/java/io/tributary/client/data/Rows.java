@@ -2,18 +2,13 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.ClosestName;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** The rows of a table, one after the other, whatever its files are. */
 public final class Rows {
-  private static final int SHOWN_COLUMNS = 20;
-  private static final int SHOWN_CHARS = 40;
 
   /**
    * Takes rows of one form.
@@ -45,10 +40,6 @@ public final class Rows {
     new TableFiles(stated, limits).read(header);
   }
 
-  static UserErrorException failed(String message, Exception cause) {
-    return new UserErrorException(UserErrorException.Kind.FAILED, message, cause);
-  }
-
   /**
    * Finds the column that a key or an option names.
    *
@@ -62,7 +53,7 @@ public final class Rows {
               .formatted(
                   wanted,
                   key,
-                  shown(names),
+                  DataErrors.shown(names),
                   ClosestName.of(wanted, names)
                       .map(name -> "did you mean " + name + "?")
                       .orElse("is data.delimiter right? Is data.header-line?")));
@@ -72,14 +63,5 @@ public final class Rows {
           "has two columns " + wanted + ": rename one, or state data.header: false and numbers");
     }
     return at;
-  }
-
-  /** The first of some names, for a message. */
-  static String shown(Collection<String> names) {
-    return names.stream()
-            .limit(SHOWN_COLUMNS)
-            .map(name -> OneLine.of(name, SHOWN_CHARS))
-            .collect(Collectors.joining(", "))
-        + (names.size() > SHOWN_COLUMNS ? ", …" : "");
   }
 }

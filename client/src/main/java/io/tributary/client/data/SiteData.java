@@ -180,17 +180,16 @@ public final class SiteData {
 
   /** One text as bytes alone; never copied and never to be changed. */
   public static SiteData ofText(byte[] utf8) {
-    return of(
-        new TextDataset(null, utf8, List.of(new TextDataset.Text(null, 0, utf8.length)), 0, null));
+    return of(new TextDataset(null, utf8, List.of(new TextRange(null, 0, utf8.length)), 0, null));
   }
 
   /** The same with each paragraph as a text, and so as a record. */
   public static SiteData ofParagraphs(byte[] utf8) {
-    List<TextDataset.Text> texts = new ArrayList<>();
+    List<TextRange> texts = new ArrayList<>();
     for (int start = 0, end = 1; end <= utf8.length; end++) {
       if (end == utf8.length
           || (end > 1 && utf8[end - 2] == '\n' && utf8[end - 1] == '\n' && utf8[end] != '\n')) {
-        texts.add(new TextDataset.Text(null, start, end));
+        texts.add(new TextRange(null, start, end));
         start = end;
       }
     }
@@ -232,7 +231,7 @@ public final class SiteData {
 
   /** Texts as bytes and as a tokenizer's tokens; the tokenizer is not used after that. */
   static SiteData of(TextDataset texts, TextTokenizer tokenizer, long heapBytes) {
-    TokenizedTexts tokenized = new TextEncoder(tokenizer, heapBytes).encode(texts);
+    TokenizedTexts tokenized = TokenizedTexts.of(texts, tokenizer, heapBytes);
     return new SiteData(texts, tokenizer.digest(), tokenized);
   }
 
@@ -264,7 +263,7 @@ public final class SiteData {
       byBase =
           BaseTokenizers.with(
               model.base(),
-              words -> new TextEncoder(words, DataLimits.standard().heapBytes()).encode(dataset));
+              words -> TokenizedTexts.of(dataset, words, DataLimits.standard().heapBytes()));
       baseDigest = model.base().digest();
     }
     return Optional.of(byBase);

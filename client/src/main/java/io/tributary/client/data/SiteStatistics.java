@@ -120,7 +120,7 @@ public final class SiteStatistics {
         DurableFiles.writeOwnerOnly(file, ConfigReader.toCanonicalJson(fresh.get(file)));
       }
     } catch (IOException e) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           "the answers in %s cannot be used (%s): restore them, or check the disk"
               .formatted(directory, OneLine.of(e)),
           e);
@@ -172,7 +172,7 @@ public final class SiteStatistics {
         .mistyped(job.data().columns().stream().map(Statistics.Column::name).toList())
         .forEach(
             (name, key) -> {
-              throw Rows.failed(ColumnEntries.mistyping(name, key), null);
+              throw DataErrors.failed(ColumnEntries.mistyping(name, key), null);
             });
     return table;
   }

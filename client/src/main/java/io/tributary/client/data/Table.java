@@ -144,7 +144,7 @@ public final class Table {
 
   /** Reads a table, and if it is exact keeps its numbers as doubles, in twice the memory. */
   public static Table read(DataSource source, DataLimits limits, boolean exact) {
-    if (source.completed().format() == DataFormat.IMAGES) {
+    if (SourceKeys.completed(source).format() == DataFormat.IMAGES) {
       Table table = new Table(source, limits, Pass.BY_CELL, null);
       table.readPictures();
       return table;
@@ -158,7 +158,7 @@ public final class Table {
               return empty::begin;
             });
     if (table.rows == 0) {
-      throw Rows.failed(source.path() + " has no rows below its header: give some", null);
+      throw DataErrors.failed(source.path() + " has no rows below its header: give some", null);
     }
     return table;
   }
@@ -205,7 +205,7 @@ public final class Table {
     decisions()
         .forPrivateJob(features, label)
         .forEach(warning -> LOG.warn("{}", OneLine.of(warning.toString(), Integer.MAX_VALUE)));
-    boolean keyed = source.completed().format() == DataFormat.JSON_LINES;
+    boolean keyed = SourceKeys.completed(source).format() == DataFormat.JSON_LINES;
     ColumnEntries unnamed = new ColumnEntries(source, List.of());
     Map<String, Set<String>> known = new TreeMap<>();
     for (int f = 0; f <= features.size(); f++) {
@@ -219,7 +219,9 @@ public final class Table {
           .forEach(known.computeIfAbsent(here.name(), name -> new HashSet<>())::add);
     }
     boolean keepsTotals =
-        !dealt && source.footerRows() == null && source.completed().format() == DataFormat.CSV;
+        !dealt
+            && source.footerRows() == null
+            && SourceKeys.completed(source).format() == DataFormat.CSV;
     Table table =
         new Table(
             keepsTotals ? Kinds.with(source, "footer-rows", 0) : source,
@@ -299,18 +301,18 @@ public final class Table {
         source,
         limits,
         (file, place, label, picture) -> {
-          bytes[0] += picture.bytes().length + DataLimits.BYTES_A_TEXT;
-          if (bytes[0] > limits.room()) {
-            throw Rows.failed(
+          bytes[0] += picture.bytes().length + MemoryBounds.BYTES_A_TEXT;
+          if (bytes[0] > MemoryBounds.room(limits)) {
+            throw DataErrors.failed(
                 "%s has more than the %d bytes of pixels that fit: state data.resize, or raise -Xmx by TRIBUTARY_JAVA_OPTS"
-                    .formatted(source.path(), limits.room()),
+                    .formatted(source.path(), MemoryBounds.room(limits)),
                 null);
           }
           pictures.add(picture);
           add(file, place, new String[] {label});
         });
     if (columns.get(0).gaps() == rows || !columns.get(0).complete()) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           source.path()
               + " has no images with a label, or thousands of labels: put them into a folder for each label, or the labels of an IDX file beside it",
           null);
@@ -336,12 +338,12 @@ public final class Table {
     if (source.person() != null) {
       int unusedThere = Rows.column(names, source.person(), "data.person");
     }
-    if ((long) names.size() * BYTES_A_COLUMN > limits.room()) {
+    if ((long) names.size() * BYTES_A_COLUMN > MemoryBounds.room(limits)) {
       throw new BadTextException(
           "has %d columns but this heap has room for %d: raise -Xmx by TRIBUTARY_JAVA_OPTS"
-              .formatted(names.size(), limits.room() / BYTES_A_COLUMN));
+              .formatted(names.size(), MemoryBounds.room(limits) / BYTES_A_COLUMN));
     }
-    makeColumns(names, limits.room());
+    makeColumns(names, MemoryBounds.room(limits));
     return this::add;
   }
 
@@ -351,7 +353,7 @@ public final class Table {
     rules = entries;
     store = new CellStore(source.path(), rowWidth(), roomBytes);
     ColumnCells.Room room = new ColumnCells.Room(names.size() + 1);
-    Vocabulary missing = source.statedMissing();
+    Vocabulary missing = SourceKeys.statedMissing(source);
     Map<Integer, DataSource.Column> formats = entries.formats();
     for (String name : names) {
       DataSource.Column stated =
@@ -369,7 +371,7 @@ public final class Table {
 
   private void add(Path file, long line, String[] cells) {
     if (rows == limits.maxTableRows()) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           "%s has more than the %s rows that a heap of %s bytes can list: raise -Xmx by TRIBUTARY_JAVA_OPTS"
               .formatted(source.path(), rows, limits.heapBytes()),
           null);

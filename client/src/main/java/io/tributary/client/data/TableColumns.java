@@ -17,7 +17,7 @@ public final class TableColumns {
   /** Looks at some rows of a table, or with null at all. */
   public TableColumns(Table table, int[] some, AnalysisRules rules) {
     if (table.holdsPictures()) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           "an analysis reads a table, but " + table.source().path() + " holds images", null);
     }
     Table exact = table.exact();

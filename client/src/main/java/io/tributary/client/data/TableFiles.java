@@ -26,7 +26,7 @@ final class TableFiles {
   private IntPredicate storesNumber;
 
   TableFiles(DataSource stated, DataLimits limits) {
-    this.source = stated.completed();
+    this.source = SourceKeys.completed(stated);
     this.limits = limits;
     this.warnings = new DataProblems(limits.maxProblems());
     this.reader =
@@ -35,7 +35,7 @@ final class TableFiles {
             limits,
             warnings,
             (file, line, problem) -> {
-              throw Rows.failed(file + " line " + line + ": " + problem, null);
+              throw DataErrors.failed(file + " line " + line + ": " + problem, null);
             });
     this.storesNumber = column -> false;
   }
@@ -43,16 +43,16 @@ final class TableFiles {
   /** See {@link Rows#ofTable}. */
   void read(Rows.Header header) {
     if (source.database() != null) {
-      source.database().read(source.location(), limits, header);
+      DatabaseQuery.read(source.database(), SourceKeys.location(source), limits, header);
       return;
     }
-    if (!TextColumns.hasRows(source.format())) {
+    if (!FileFormats.hasRows(source.format())) {
       throw UserErrorException.usage(
           source.path()
               + " is not read as a table: name a file that ends in .csv, .tsv, .jsonl, .xlsx or .parquet,"
               + " or state its format (csv or json-lines)");
     }
-    List<Path> files = DataFiles.at(source.location(), limits);
+    List<Path> files = FileListing.at(SourceKeys.location(source), limits);
     Path file = null;
     try {
       Set<String> keys = new LinkedHashSet<>(); // an object may leave a key out
@@ -74,9 +74,9 @@ final class TableFiles {
         }
       }
     } catch (BadTextException e) {
-      throw Rows.failed(file + " " + e.getMessage(), e);
+      throw DataErrors.failed(file + " " + e.getMessage(), e);
     } catch (IOException e) {
-      throw DataFiles.unreadable(file, e);
+      throw DataErrors.unreadable(file, e);
     } finally {
       sink = null; // the layouts outlive what took the rows
     }
@@ -121,7 +121,7 @@ final class TableFiles {
     if (IntStream.range(0, order.length).anyMatch(c -> order[c] < 0 && !first.get(c).isEmpty())) {
       throw new BadTextException(
           "has the columns %s but the first file has %s: give all files the same"
-              .formatted(Rows.shown(names), Rows.shown(first)));
+              .formatted(DataErrors.shown(names), DataErrors.shown(first)));
     }
     storesNumber = column -> order[column] >= 0 && reader.storesNumber(order[column]);
     return (file, line, cells) ->

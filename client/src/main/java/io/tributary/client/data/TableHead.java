@@ -39,10 +39,10 @@ final class TableHead implements RawRow.Source {
       chars += Stream.of(row.cells()).mapToLong(cell -> cell.length() + 1L).sum();
     }
     header =
-        mayHaveTitles && source.hasHeader() && source.headerLine() == null && !isEmpty()
+        mayHaveTitles && SourceKeys.hasHeader(source) && source.headerLine() == null && !isEmpty()
             ? findHeader()
             : 0;
-    next = source.hasHeader() ? header + 1 : 0;
+    next = SourceKeys.hasHeader(source) ? header + 1 : 0;
   }
 
   /** The last row that looks like names and has only titles above it; else the first row. */
@@ -109,7 +109,8 @@ final class TableHead implements RawRow.Source {
 
   private List<String> names(RawRow row) {
     return IntStream.range(0, row.width())
-        .mapToObj(i -> source.hasHeader() ? row.cells()[i].strip() : Integer.toString(i + 1))
+        .mapToObj(
+            i -> SourceKeys.hasHeader(source) ? row.cells()[i].strip() : Integer.toString(i + 1))
         .toList();
   }
 
@@ -120,7 +121,7 @@ final class TableHead implements RawRow.Source {
 
   private boolean namesTheTexts(RawRow row) {
     return source.text() != null
-        && row.width() <= DataLimits.MAX_COLUMNS
+        && row.width() <= MemoryBounds.MAX_COLUMNS
         && Stream.concat(source.text().stream(), Stream.ofNullable(source.label()))
             .allMatch(Vocabulary.ofNames(names(row))::contains);
   }

@@ -282,7 +282,7 @@ public final class TableReading {
                             .map(name -> "did you mean " + name + "?")
                             .orElse(
                                 "the columns are "
-                                    + Rows.shown(table.names())
+                                    + DataErrors.shown(table.names())
                                     + " (if that is not the header, state data.header-line)."),
                         feature.name());
         problems.add(new DataProblem(Severity.REFUSED, table.source().path(), null, why));
@@ -294,7 +294,7 @@ public final class TableReading {
                 ? "none of the job's %s (%s): mend the rows, or map them by data.columns.%s.values in the site's file"
                     .formatted(
                         isLabel ? "classes" : "values",
-                        Rows.shown(feature.values()),
+                        DataErrors.shown(feature.values()),
                         feature.name())
                 : noNumber(words.get(0));
         problems.add(
@@ -356,7 +356,8 @@ public final class TableReading {
         return "no number in a column with a %s: mend the decimal and thousands separators, or state %s.decimal-comma"
             .formatted(table.decisions().numberFormat(column), key);
       }
-      if (Stream.of(DateOrder.values()).anyMatch(order -> !Float.isNaN(order.days(word)))) {
+      if (Stream.of(DateOrder.values())
+          .anyMatch(order -> !Float.isNaN(DateCells.days(order, word)))) {
         return "a date: to read it as days since 1970-01-01, state %s.dates in the site's file (day-first, month-first or year-first)"
             .formatted(key);
       }
@@ -443,7 +444,7 @@ public final class TableReading {
       boolean labelled,
       ImageSize image) {
     if (image != null && !table.holdsPictures()) {
-      throw Rows.failed(
+      throw DataErrors.failed(
           "the job reads images but "
               + table.source().path()
               + " holds none: name folders of them, or an IDX file",
@@ -680,7 +681,7 @@ public final class TableReading {
             .map(problem -> OneLine.of(problem.toString(), Integer.MAX_VALUE))
             .collect(Collectors.joining("\n"));
     if (!all.isEmpty()) {
-      throw Rows.failed(all, null);
+      throw DataErrors.failed(all, null);
     }
     return this;
   }
@@ -719,10 +720,11 @@ public final class TableReading {
         misfits > 0
             ? "has pictures of another size than " + image
             : !missing.isEmpty()
-                ? "has no column for " + Rows.shown(missing)
+                ? "has no column for " + DataErrors.shown(missing)
                 : unknown.isEmpty()
                     ? null
-                    : "has values that the job does not know in " + Rows.shown(unknown.keySet());
+                    : "has values that the job does not know in "
+                        + DataErrors.shown(unknown.keySet());
     return new SiteCheck(
         (long) usable.length,
         missing,

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -39,12 +40,13 @@ final class TextCollector {
   private final DataSource source;
   private final DataLimits limits;
   private final DataProblems problems;
+  private final ToLongFunction<String> personNames;
   private final CharsetEncoder encoder =
       StandardCharsets.UTF_8
           .newEncoder()
           .onMalformedInput(CodingErrorAction.REPORT)
           .onUnmappableCharacter(CodingErrorAction.REPORT);
-  private final List<TextDataset.Text> texts = new ArrayList<>();
+  private final List<TextRange> texts = new ArrayList<>();
   private final Map<String, Integer> ownLabels = new TreeMap<>();
   private final Map<String, String> names = new TreeMap<>();
   private byte[] bytes = new byte[FIRST_BYTES];
@@ -57,11 +59,16 @@ final class TextCollector {
   private final List<Long> persons = new ArrayList<>();
   private final List<Long> personsOfEmpty = new ArrayList<>();
 
-  TextCollector(DataSource source, DataLimits limits, DataProblems problems) {
+  TextCollector(
+      DataSource source,
+      DataLimits limits,
+      DataProblems problems,
+      ToLongFunction<String> personNames) {
     this.source = source;
     this.limits = limits;
     this.problems = problems;
-    this.missing = source.statedMissing();
+    this.personNames = personNames;
+    this.missing = SourceKeys.statedMissing(source);
   }
 
   DataSource source() {
@@ -94,7 +101,7 @@ final class TextCollector {
     if (total > limits.maxBytes()) {
       throw tooMuch(total + " bytes of text but the bound is " + limits.maxBytes());
     }
-    if (total > limits.room()) {
+    if (total > MemoryBounds.room(limits)) {
       throw tooMuchForHeap(total + " bytes of text");
     }
     bytes = new byte[Math.toIntExact(total)];
@@ -120,7 +127,7 @@ final class TextCollector {
 
       countEmpty();
       if (person != null) {
-        personsOfEmpty.add(Records.person(person));
+        personsOfEmpty.add(personNames.applyAsLong(person));
       }
       return false;
     }
@@ -133,7 +140,7 @@ final class TextCollector {
     if (problem != null) {
       problems.unreadable(file, line, problem);
     } else if (person != null) {
-      persons.add(Records.person(person));
+      persons.add(personNames.applyAsLong(person));
     }
     return problem == null;
   }
@@ -152,11 +159,13 @@ final class TextCollector {
     if (!addRow(file, line, row.text(), row.label(), person)) {
       return false;
     }
-    UnaryOperator<String> mapping = row.words().isEmpty() ? source::labelFor : source::tagFor;
-    Markup markup = row.markup().renamed(own -> own.isEmpty() ? own : counted(own, mapping));
-    markupBytes += markup.heapBytes();
-    TextDataset.Text text = texts.remove(texts.size() - 1);
-    texts.add(new TextDataset.Text(text.label(), text.start(), text.end(), markup));
+    UnaryOperator<String> mapping =
+        row.words().isEmpty() ? source::labelFor : own -> SourceKeys.tagFor(source, own);
+    Markup markup =
+        Markups.renamed(row.markup(), own -> own.isEmpty() ? own : counted(own, mapping));
+    markupBytes += Markups.heapBytes(markup);
+    TextRange text = texts.remove(texts.size() - 1);
+    texts.add(new TextRange(text.label(), text.start(), text.end(), markup));
     return true;
   }
 
@@ -266,8 +275,7 @@ final class TextCollector {
   private void keep(int start, int end, String ownLabel) {
     requireRoom(end);
     texts.add(
-        new TextDataset.Text(
-            ownLabel == null ? null : counted(ownLabel, source::labelFor), start, end));
+        new TextRange(ownLabel == null ? null : counted(ownLabel, source::labelFor), start, end));
     count = end;
   }
 
@@ -292,14 +300,15 @@ final class TextCollector {
     if (end > limits.maxBytes()) {
       throw tooMuch("more than " + limits.maxBytes() + " bytes of text, which is the bound");
     }
-    if (end + markupBytes + (long) DataLimits.BYTES_A_TEXT * texts.size() > limits.room()) {
+    if (end + markupBytes + (long) MemoryBounds.BYTES_A_TEXT * texts.size()
+        > MemoryBounds.room(limits)) {
       throw tooMuchForHeap(
           "at least "
               + end
               + " bytes of text in "
               + texts.size()
               + " texts, each with "
-              + DataLimits.BYTES_A_TEXT
+              + MemoryBounds.BYTES_A_TEXT
               + " bytes more,");
     }
   }
@@ -331,16 +340,27 @@ final class TextCollector {
             + " but a heap of "
             + limits.heapBytes()
             + " bytes has room for "
-            + limits.room()
+            + MemoryBounds.room(limits)
             + ": raise -Xmx by TRIBUTARY_JAVA_OPTS, or name a smaller directory or file");
   }
 
+  /** The constructor of {@link TextDataset}, which is no part of the API. */
+  interface DatasetFactory {
+    TextDataset create(
+        Path source,
+        byte[] bytes,
+        List<TextRange> texts,
+        int emptyTexts,
+        long[] persons,
+        boolean conversations);
+  }
+
   /** What was gathered; null if there is no text. */
-  TextDataset dataset() {
+  TextDataset dataset(DatasetFactory factory) {
     return texts.isEmpty()
         ? null
-        : new TextDataset(
-            source.location(),
+        : factory.create(
+            SourceKeys.location(source),
             count == bytes.length ? bytes : Arrays.copyOf(bytes, count),
             texts,
             emptyTexts,

@@ -57,15 +57,16 @@ public final class TextColumns {
         || stated.asConversations().isPresent()
         || stated.columns() != null
         || stated.decimalComma() != null
-        || !Files.exists(stated.location())) {
+        || !Files.exists(SourceKeys.location(stated))) {
       return Optional.empty();
     }
-    List<Path> files = DataFiles.at(stated.location());
+    List<Path> files = DataFiles.at(SourceKeys.location(stated));
     if (isConll(stated, files)) {
       return Optional.of(Kinds.with(stated, "format", DataFormat.CONLL));
     }
-    List<DataFormat> formats = files.stream().map(stated::formatOf).distinct().toList();
-    if (formats.size() != 1 || !hasRows(formats.get(0))) {
+    List<DataFormat> formats =
+        files.stream().map(file -> SourceKeys.formatOf(stated, file)).distinct().toList();
+    if (formats.size() != 1 || !FileFormats.hasRows(formats.get(0))) {
       return Optional.empty();
     }
     TextColumns found = of(files.get(0), formats.get(0), stated);
@@ -88,19 +89,15 @@ public final class TextColumns {
         && stated.text() == null
         && stated.delimiter() == null
         && (stated.label() == null || stated.label().matches("[1-9]"))
-        && (DataFormat.ofFile(files.get(0)) == DataFormat.CONLL
+        && (FileFormats.ofFile(files.get(0)) == DataFormat.CONLL
             || ConllColumns.isEvident(files.get(0)));
-  }
-
-  static boolean hasRows(DataFormat format) {
-    return format == DataFormat.CSV || format == DataFormat.JSON_LINES;
   }
 
   /** Looks at a file. What is wrong with it is left to the reading that follows. */
   static TextColumns of(Path file, DataFormat format, DataSource stated) {
     Map<String, Object> keys = stated.layoutKeys(format);
     keys.put("path", file.toString());
-    if (stated.hasHeader() || stated.text() != null) { // they help to find the header
+    if (SourceKeys.hasHeader(stated) || stated.text() != null) { // they help to find the header
       keys.put("text", Objects.requireNonNullElse(stated.text(), List.of(TEXT)));
       keys.put("label", stated.label());
     }
@@ -134,7 +131,7 @@ public final class TextColumns {
             (in, line, values) -> {
               found.names.addAll(values.keySet());
               values.forEach(found.tasks::sample);
-              JsonRows.Value text = TextFiles.value(values, TEXT);
+              JsonRows.Value text = JsonRows.value(values, TEXT);
               found.sample(
                   text != null && text.kind() == JsonToken.VALUE_STRING ? text.text() : null);
             });

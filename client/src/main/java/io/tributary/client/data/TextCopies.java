@@ -40,7 +40,7 @@ public final class TextCopies {
   }
 
   private long hash(int index) {
-    TextDataset.Text text = texts.text(index);
+    TextRange text = texts.text(index);
     TextTokens tokens = texts.tokens();
     long hash = FNV_OFFSET;
     for (int i = text.start(); i < text.end(); i++) {
@@ -50,8 +50,8 @@ public final class TextCopies {
   }
 
   private boolean equal(int one, int other) {
-    TextDataset.Text a = texts.text(one);
-    TextDataset.Text b = texts.text(other);
+    TextRange a = texts.text(one);
+    TextRange b = texts.text(other);
     if (a.end() - a.start() != b.end() - b.start()) {
       return false;
     }
@@ -82,7 +82,7 @@ public final class TextCopies {
         trained += isTrained(index, heldOutWithin) ? 1 : 0;
       }
       for (int index : group) {
-        TextDataset.Text text = texts.text(index);
+        TextRange text = texts.text(index);
         boolean judges = heldOutWithin.applyAsInt(text.start(), text.end()) > 0;
         int others = trained - (isTrained(index, heldOutWithin) ? 1 : 0);
         judging += judges && others > 0 ? 1 : 0;
@@ -92,7 +92,7 @@ public final class TextCopies {
   }
 
   private boolean isTrained(int index, IntBinaryOperator heldOutWithin) {
-    TextDataset.Text text = texts.text(index);
+    TextRange text = texts.text(index);
     return heldOutWithin.applyAsInt(text.start(), text.end()) < text.end() - text.start();
   }
 }

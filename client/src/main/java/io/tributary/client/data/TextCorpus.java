@@ -40,7 +40,7 @@ public final class TextCorpus {
   /** The texts at a source's path. Its other keys hold for each part that can use them. */
   public TextCorpus(DataSource stated) {
     this.stated = stated;
-    this.root = stated.location();
+    this.root = SourceKeys.location(stated);
     this.files = DataFiles.at(root);
     this.conll = stated.format() == DataFormat.CONLL || TextColumns.isConll(stated, files);
   }
@@ -57,7 +57,7 @@ public final class TextCorpus {
   public boolean hasColumns() {
     return files.stream()
             .map(this::format)
-            .anyMatch(format -> TextColumns.hasRows(format) || format == DataFormat.CONLL)
+            .anyMatch(format -> FileFormats.hasRows(format) || format == DataFormat.CONLL)
         || holdsConversations();
   }
 
@@ -70,7 +70,7 @@ public final class TextCorpus {
       if (format(file) == DataFormat.CONLL) {
         return true;
       }
-      if (TextColumns.hasRows(format(file))) {
+      if (FileFormats.hasRows(format(file))) {
         TextColumns columns = TextColumns.of(file, format(file), stated);
         return columns.areTexts(stated.label() != null ? stated.label() : columns.label());
       }
@@ -81,7 +81,7 @@ public final class TextCorpus {
   /** Whether the text columns have the usual names of a pair. */
   public boolean looksLikePairs() {
     return files.stream()
-        .filter(file -> TextColumns.hasRows(format(file)))
+        .filter(file -> FileFormats.hasRows(format(file)))
         .findFirst()
         .flatMap(
             file ->
@@ -123,7 +123,7 @@ public final class TextCorpus {
     try (Stream<Path> entries = Files.list(root)) {
       List<Path> parts =
           entries
-              .filter(entry -> !DataFiles.hidden(entry))
+              .filter(entry -> !FileListing.hidden(entry))
               .sorted(Comparator.comparing(TextCorpus::name))
               .toList();
       if (parts.isEmpty()) {
@@ -131,7 +131,7 @@ public final class TextCorpus {
       }
       return parts;
     } catch (IOException e) {
-      throw DataFiles.unreadable(root, e);
+      throw DataErrors.unreadable(root, e);
     }
   }
 
@@ -174,7 +174,9 @@ public final class TextCorpus {
     long bytes = 0;
     for (Path part : parts) {
       DataSource source = source(part, label);
-      if (columns && source.format() == DataFormat.TEXT && !DataFormat.ending(part).equals("txt")) {
+      if (columns
+          && source.format() == DataFormat.TEXT
+          && !FileFormats.ending(part).equals("txt")) {
         throw usage(
             part
                 + " lies beside the sites' files and would be a site too: move it away, or let its name end in .txt");
@@ -186,7 +188,7 @@ public final class TextCorpus {
       }
       SiteColumn sites = siteColumn == null ? null : new SiteColumn(siteColumn);
       TextDataset texts = DataReader.read(source, limits, sites).sound();
-      bytes += texts.byteCount() + (long) DataLimits.BYTES_A_TEXT * texts.textCount();
+      bytes += texts.byteCount() + (long) MemoryBounds.BYTES_A_TEXT * texts.textCount();
       requireRoom(bytes, limits);
       if (label != null) {
         requireLabels(part, texts, classes);
@@ -290,8 +292,8 @@ public final class TextCorpus {
 
   /** By its ending; a stated format holds for other endings, and plain text for all. */
   private DataFormat format(Path file) {
-    DataFormat ending = stated.formatOf(file);
-    if (conll && ending != DataFormat.JSON_LINES && !DataFormat.ending(file).equals("md")) {
+    DataFormat ending = SourceKeys.formatOf(stated, file);
+    if (conll && ending != DataFormat.JSON_LINES && !FileFormats.ending(file).equals("md")) {
       return DataFormat.CONLL;
     }
     if (stated.format() == null || conll) {
@@ -315,7 +317,7 @@ public final class TextCorpus {
               .formatted(
                   file,
                   column,
-                  Rows.shown(found.names()),
+                  DataErrors.shown(found.names()),
                   option,
                   option.equals("--text")
                       ? ", or for conversations by --prompt-column and --completion-column"
@@ -324,7 +326,7 @@ public final class TextCorpus {
   }
 
   private static void requireLabels(Path part, TextDataset texts, List<String> classes) {
-    long without = texts.texts().stream().filter(TextDataset.Text::isUnlabelled).count();
+    long without = texts.texts().stream().filter(TextRange::isUnlabelled).count();
     if (without > 0) {
       throw usage(
           "%d of the %d texts in %s have no label: put each into a folder that is named like its class, or give CSV or JSON Lines with a column of labels"
@@ -339,19 +341,19 @@ public final class TextCorpus {
     Vocabulary known = Vocabulary.ofValues(classes);
     List<String> others =
         texts.texts().stream()
-            .map(TextDataset.Text::label)
+            .map(TextRange::label)
             .distinct()
             .filter(label -> known.indexOf(label) < 0 && !Words.isMissing(label))
             .toList();
     if (!others.isEmpty()) {
       throw usage(
           "%s has the labels %s but the job's data.classes are %s: add them there, or map them by data.labels in the file of --config"
-              .formatted(part, Rows.shown(others), Rows.shown(classes)));
+              .formatted(part, DataErrors.shown(others), DataErrors.shown(classes)));
     }
   }
 
   private void requireRoom(long bytes, DataLimits limits) {
-    long room = Math.min(limits.room(), limits.maxBytes());
+    long room = Math.min(MemoryBounds.room(limits), limits.maxBytes());
     if (bytes > room) {
       throw UserErrorException.failed(
           "the texts of %s take at least %d bytes but there is room for %d: name less text%s"

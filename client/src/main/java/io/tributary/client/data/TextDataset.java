@@ -23,37 +23,19 @@ import java.util.Optional;
 public final class TextDataset {
   private final Path source;
   private final byte[] bytes;
-  private final List<Text> texts;
+  private final List<TextRange> texts;
   private final int emptyTexts;
   private final boolean conversations;
   private final long[] persons; // of the texts, then of the empty ones; null without data.person
 
-  /**
-   * One text.
-   *
-   * @param label the job's word for what it is; null if it has none
-   * @param start its first byte, or token
-   * @param end after its last
-   */
-  record Text(String label, int start, int end, Markup markup) {
-    Text(String label, int start, int end) {
-      this(label, start, end, Markup.NONE);
-    }
-
-    /** Whether it has neither a label, nor a list of them, nor tags. */
-    boolean isUnlabelled() {
-      return label == null && markup.kind() == Markup.Kind.NONE;
-    }
-  }
-
-  TextDataset(Path source, byte[] bytes, List<Text> texts, int emptyTexts, long[] persons) {
+  TextDataset(Path source, byte[] bytes, List<TextRange> texts, int emptyTexts, long[] persons) {
     this(source, bytes, texts, emptyTexts, persons, false);
   }
 
   TextDataset(
       Path source,
       byte[] bytes,
-      List<Text> texts,
+      List<TextRange> texts,
       int emptyTexts,
       long[] persons,
       boolean conversations) {
@@ -107,13 +89,13 @@ public final class TextDataset {
   }
 
   /** Where in {@link #bytes()} each text is, in order. */
-  List<Text> texts() {
+  List<TextRange> texts() {
     return texts;
   }
 
   /** A text, counted from 0, with all that its row says of it. */
   public AnnotatedText annotated(int index) {
-    Text text = texts.get(index);
+    TextRange text = texts.get(index);
     return new AnnotatedText(
         new String(bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8),
         text.label(),
@@ -145,7 +127,7 @@ public final class TextDataset {
             new AbstractList<>() {
               @Override
               public String get(int index) {
-                Text text = texts.get(index);
+                TextRange text = texts.get(index);
                 return new String(
                     bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8);
               }

@@ -36,9 +36,7 @@ public final class TextDatasets {
    * record.
    */
   static TextDataset withClasses(TextDataset from, List<String> classes) {
-    if (from.texts().stream()
-        .map(TextDataset.Text::label)
-        .allMatch(Set.copyOf(classes)::contains)) {
+    if (from.texts().stream().map(TextRange::label).allMatch(Set.copyOf(classes)::contains)) {
       return from;
     }
     Vocabulary known = Vocabulary.ofValues(classes);
@@ -71,7 +69,7 @@ public final class TextDatasets {
     out.writeInt(dataset.byteCount());
     out.write(dataset.bytes());
     out.writeInt(dataset.textCount());
-    for (TextDataset.Text text : dataset.texts()) {
+    for (TextRange text : dataset.texts()) {
       out.writeUTF(Objects.requireNonNullElse(text.label(), "")); // no label is empty
       out.writeInt(text.start());
       boolean marked = !text.markup().equals(Markup.NONE);
@@ -98,13 +96,13 @@ public final class TextDatasets {
   public static TextDataset deserialize(byte[] serialized) throws IOException {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(serialized));
     byte[] bytes = in.readNBytes(in.readInt());
-    List<TextDataset.Text> texts = new ArrayList<>();
+    List<TextRange> texts = new ArrayList<>();
     for (int left = in.readInt(); left > 0; left--) {
       String label = in.readUTF();
       int start = in.readInt();
       int end = in.readInt();
       texts.add(
-          new TextDataset.Text(
+          new TextRange(
               label.isEmpty() ? null : label.intern(),
               start,
               Math.abs(end),
@@ -120,7 +118,7 @@ public final class TextDatasets {
 
   private static final class Builder {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    private final List<TextDataset.Text> texts = new ArrayList<>();
+    private final List<TextRange> texts = new ArrayList<>();
     private final LongStream.Builder persons = LongStream.builder();
     private final LongStream.Builder personsOfEmpty = LongStream.builder();
     private int emptyTexts;
@@ -143,10 +141,10 @@ public final class TextDatasets {
       if (!texts.isEmpty()) {
         bytes.write('\n');
       }
-      TextDataset.Text text = from.texts().get(record);
+      TextRange text = from.texts().get(record);
       int start = bytes.size();
       bytes.write(from.bytes(), text.start(), text.end() - text.start());
-      texts.add(new TextDataset.Text(label, start, bytes.size(), text.markup()));
+      texts.add(new TextRange(label, start, bytes.size(), text.markup()));
     }
 
     TextDataset build() {

@@ -31,21 +31,21 @@ final class TextEncoder {
     this.maxTokens = Math.min(Integer.MAX_VALUE - 8, heapBytes / HEAP_SHARE / Integer.BYTES);
   }
 
-  TokenizedTexts encode(TextDataset dataset) {
+  /** All tokens, and where each text lies among them. */
+  record Encoded(TextTokens tokens, TokenMarks marks, List<TextRange> texts) {}
+
+  Encoded encode(byte[] bytes, List<TextRange> ranges) {
     TokenMarks marks = TokenMarks.of(tokenizer);
-    List<TextDataset.Text> texts = new ArrayList<>();
-    for (TextDataset.Text text : dataset.texts()) {
+    List<TextRange> texts = new ArrayList<>();
+    for (TextRange text : ranges) {
       int start = count;
-      append(
-          new String(
-              dataset.bytes(), text.start(), text.end() - text.start(), StandardCharsets.UTF_8));
-      texts.add(new TextDataset.Text(text.label(), start, count, text.markup()));
+      append(new String(bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8));
+      texts.add(new TextRange(text.label(), start, count, text.markup()));
       if (marks.end() >= 0) {
         append(new int[] {marks.end()});
       }
     }
-    return new TokenizedTexts(
-        TextTokens.ofIds(Arrays.copyOf(ids, count)), marks, List.copyOf(texts));
+    return new Encoded(TextTokens.ofIds(Arrays.copyOf(ids, count)), marks, List.copyOf(texts));
   }
 
   private void append(String text) {

@@ -1,7 +1,6 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.core.JsonToken;
-import io.tributary.client.data.cells.Vocabulary;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -49,7 +48,7 @@ final class TextFiles {
     switch (source.format()) {
       case SQL, IMAGES -> throw new IllegalStateException(source.format() + " holds no texts");
       case TEXT -> whole(file, null);
-      case FOLDERS -> whole(file, DataFiles.folder(source.location(), file));
+      case FOLDERS -> whole(file, FileListing.folder(SourceKeys.location(source), file));
       case CONLL ->
           rows.sentences(file, (in, line, sentence) -> addRow(in, line, sentence, null, null));
       case CSV -> rows.cells(file, this::columns);
@@ -79,7 +78,7 @@ final class TextFiles {
   }
 
   private String site(Map<String, JsonRows.Value> values) {
-    JsonRows.Value value = sites == null ? null : value(values, sites.name());
+    JsonRows.Value value = sites == null ? null : JsonRows.value(values, sites.name());
     return value == null || value.kind() == JsonToken.VALUE_NULL ? null : value.text();
   }
 
@@ -97,7 +96,7 @@ final class TextFiles {
 
   /** Most files are UTF-8, and need no detection. */
   private boolean readAsUtf8(Path file, long size, String label) throws IOException {
-    if (!source.encoding().charset().equals(StandardCharsets.UTF_8)) {
+    if (!DecodingReader.charset(source.encoding()).equals(StandardCharsets.UTF_8)) {
       return false;
     }
     try (InputStream in = Files.newInputStream(file)) {
@@ -116,15 +115,6 @@ final class TextFiles {
   /** How the files were read, but for plain texts in UTF-8. */
   List<FileLayout> layouts() {
     return rows.layouts();
-  }
-
-  /** What an object holds under a key, however that is spelled; or null. */
-  static JsonRows.Value value(Map<String, JsonRows.Value> object, String key) {
-    if (object.containsKey(key)) {
-      return object.get(key);
-    }
-    int at = Vocabulary.ofNames(object.keySet()).indexOf(key);
-    return at < 0 ? null : List.copyOf(object.values()).get(at);
   }
 
   private Rows.Sink<String[]> columns(List<String> names) throws IOException {
@@ -156,10 +146,12 @@ final class TextFiles {
   }
 
   private String person(Map<String, JsonRows.Value> values) throws BadTextException {
-    if (source.person() != null && value(values, source.person()) == null) {
+    if (source.person() != null && JsonRows.value(values, source.person()) == null) {
       throw new BadTextException(
           "the object has no key " + source.person() + ", which data.person names");
     }
-    return source.person() == null ? null : String.valueOf(value(values, source.person()).text());
+    return source.person() == null
+        ? null
+        : String.valueOf(JsonRows.value(values, source.person()).text());
   }
 }

@@ -43,23 +43,24 @@ public final class TextRows {
    */
   public static void read(DataSource stated, Consumer<DataProblem> warnings, Rows.Sink<Row> sink) {
     DataProblems problems = new DataProblems(DataLimits.standard().maxProblems());
-    for (Path file : DataFiles.at(stated.location())) {
+    for (Path file : DataFiles.at(SourceKeys.location(stated))) {
       try {
         new TextRows(sourceOf(stated, file), sink).readFile(file, problems);
       } catch (BadTextException e) {
-        throw Rows.failed(file + " " + e.getMessage(), e);
+        throw DataErrors.failed(file + " " + e.getMessage(), e);
       } catch (IOException e) {
-        throw DataFiles.unreadable(file, e);
+        throw DataErrors.unreadable(file, e);
       }
     }
     problems.kept().forEach(warnings);
   }
 
   private static DataSource sourceOf(DataSource stated, Path file) {
-    DataFormat format = ConllColumns.isEvident(file) ? DataFormat.CONLL : stated.formatOf(file);
+    DataFormat format =
+        ConllColumns.isEvident(file) ? DataFormat.CONLL : SourceKeys.formatOf(stated, file);
     Map<String, Object> keys = stated.layoutKeys(format);
     keys.put("path", file.toString());
-    if (TextColumns.hasRows(format)) {
+    if (FileFormats.hasRows(format)) {
       TextColumns found = TextColumns.of(file, format, stated);
       List<String> text = stated.text() != null ? stated.text() : found.text();
       String label =
@@ -117,7 +118,10 @@ public final class TextRows {
         line,
         new Row(
             fields,
-            new AnnotatedText(text.text(), text.label(), text.markup().renamed(source::tagFor))));
+            new AnnotatedText(
+                text.text(),
+                text.label(),
+                Markups.renamed(text.markup(), own -> SourceKeys.tagFor(source, own)))));
   }
 
   private void object(Path file, long line, Map<String, JsonRows.Value> object) throws IOException {

@@ -7,6 +7,7 @@ import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.tokens.TextTokenizer;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -16,12 +17,18 @@ import java.util.TreeMap;
 public final class TokenizedTexts {
   private final TextTokens tokens;
   private final TokenMarks marks;
-  private final List<TextDataset.Text> texts;
+  private final List<TextRange> texts;
 
-  TokenizedTexts(TextTokens tokens, TokenMarks marks, List<TextDataset.Text> texts) {
+  TokenizedTexts(TextTokens tokens, TokenMarks marks, List<TextRange> texts) {
     this.tokens = tokens;
     this.marks = marks;
     this.texts = texts;
+  }
+
+  static TokenizedTexts of(TextDataset dataset, TextTokenizer tokenizer, long heapBytes) {
+    TextEncoder.Encoded encoded =
+        new TextEncoder(tokenizer, heapBytes).encode(dataset.bytes(), dataset.texts());
+    return new TokenizedTexts(encoded.tokens(), encoded.marks(), encoded.texts());
   }
 
   /** All tokens, in order, with what parts the texts between them. */
@@ -40,14 +47,14 @@ public final class TokenizedTexts {
   }
 
   /** Where a text lies, and its label. */
-  TextDataset.Text text(int index) {
+  TextRange text(int index) {
     return texts.get(index);
   }
 
   /** Number of texts of each label, as the job should call it. */
   public SortedMap<String, Integer> textsByLabel() {
     SortedMap<String, Integer> counts = new TreeMap<>();
-    for (TextDataset.Text text : texts) {
+    for (TextRange text : texts) {
       if (text.label() != null) {
         counts.merge(text.label(), 1, Integer::sum);
       }
@@ -71,14 +78,14 @@ public final class TokenizedTexts {
 
   /** Number of texts that have no label. */
   public long textsWithoutLabel() {
-    return texts.stream().filter(TextDataset.Text::isUnlabelled).count();
+    return texts.stream().filter(TextRange::isUnlabelled).count();
   }
 
   /** The texts with their labels as classes; those of other labels are left out. */
   public LabelledTexts labelled(List<String> classes) {
     LabelledTexts labelled = new LabelledTexts(tokens);
     Vocabulary known = Vocabulary.ofValues(classes);
-    for (TextDataset.Text text : texts) {
+    for (TextRange text : texts) {
       int label = text.label() == null ? -1 : known.indexOf(text.label());
       if (label >= 0) {
         labelled.add(text.start(), text.end(), label);
@@ -96,7 +103,7 @@ public final class TokenizedTexts {
         tokens,
         marks,
         index -> {
-          TextDataset.Text text = index < count() ? text(index) : new TextDataset.Text(null, 0, 0);
+          TextRange text = index < count() ? text(index) : new TextRange(null, 0, 0);
           return new SingleTexts.Text(
               text.start(), text.end(), text.label() == null ? -1 : known.indexOf(text.label()));
         });

@@ -14,8 +14,7 @@ class DatabaseSettingsTest {
   })
   void mySqlIsReadByACursorUnlessItsUrlDecides(String url, String cursor) {
     assertThat(
-            new Database(url, null, null, null, null, null)
-                .settings("")
+            DatabaseQuery.settings(new Database(url, null, null, null, null, null), "")
                 .getProperty("useCursorFetch"))
         .isEqualTo(cursor);
   }

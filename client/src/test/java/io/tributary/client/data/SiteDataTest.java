@@ -183,7 +183,7 @@ class SiteDataTest {
   void moreTokensThanAQuarterOfTheHeapAreRefused() throws IOException {
     write("1.txt", "a".repeat(1000));
     TextDataset texts = TextDataset.read(directory);
-    assertThatThrownBy(() -> new TextEncoder(new Letters(), 8_000).encode(texts))
+    assertThatThrownBy(() -> TokenizedTexts.of(texts, new Letters(), 8_000))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("more than the 500 tokens")
         .hasMessageContaining("raise -Xmx");

@@ -1,0 +1,209 @@
+package io.tributary.client;
+
+import io.tributary.client.Approvals.Entry;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Sha256;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The jobs that a site knows, by digest, and what its steward has decided. The client and the
+ * steward's commands meet in these files:
+ *
+ * <pre>
+ * jobs/DIGEST.json      the job, byte for byte
+ * jobs/DIGEST.read      `client explain` or the page has shown it
+ * jobs/DIGEST.decision  who approved or refused it; one that cannot be read approves nothing
+ * </pre>
+ */
+final class ApprovalFiles {
+  private static final int MAX_UNREAD = 64;
+  private static final int SHORT_DIGITS = 12;
+
+  private final Path directory;
+  private final Audit audit;
+
+  /** What a person has decided. Its reason travels to the coordinator; who it was stays here. */
+  record Decision(String job, Boolean approved, String by, @Nullable String reason) {}
+
+  ApprovalFiles(Path home, Audit audit) {
+    this.directory = home.resolve("jobs");
+    this.audit = audit;
+  }
+
+  Optional<Decision> decision(String digest) {
+    if (Files.notExists(directory.resolve(digest + ".decision"))) {
+      return Optional.empty();
+    }
+    Decision damaged =
+        new Decision(
+            digest, false, "nobody", "the decision cannot be read, and must be made again");
+    try {
+      Decision found =
+          ConfigReader.readJson(read(digest + ".decision"), Decision.class, "the decision");
+      return Optional.of(digest.equals(found.job()) && found.approved() != null ? found : damaged);
+    } catch (IOException | UserErrorException e) {
+      return Optional.of(damaged);
+    }
+  }
+
+  /** Lays a job before the steward, and calls him, once. */
+  void ask(JobSpec job, String digest, byte[] json) throws IOException {
+    if (job(digest).isEmpty()) {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+      if (SiteHome.count(directory, "*.json") - SiteHome.count(directory, "*.read") >= MAX_UNREAD) {
+        throw new IOException(
+            MAX_UNREAD + " jobs in " + directory + " are unread: read or delete some");
+      }
+      DurableFiles.writeOwnerOnly(directory.resolve(digest + ".json"), json);
+      audit.event(
+          "waits",
+          job.name(),
+          "Job %s waits for this site's steward. Read it: tributary client explain %s --config FILE"
+              .formatted(job.name(), digest.substring(0, SHORT_DIGITS)));
+    }
+  }
+
+  /** A job has ended that nobody may have read. */
+  void forgetUnread(String digest) throws IOException {
+    if (Files.notExists(directory.resolve(digest + ".read")) && decision(digest).isEmpty()) {
+      Files.deleteIfExists(directory.resolve(digest + ".json"));
+    }
+  }
+
+  /** A job runs, so nobody needs to read the drafts of its name that were only checked. */
+  void forgetDraftsOf(String digest) throws IOException {
+    Optional<String> name = job(digest).map(JobSpec::name);
+    for (Entry other : list()) {
+      if (name.equals(Optional.of(other.name())) && !other.digest().equals(digest)) {
+        forgetUnread(other.digest());
+      }
+    }
+  }
+
+  /** The job of that digest, unless its file is missing or changed. */
+  Optional<JobSpec> job(String digest) {
+    try {
+      return Optional.of(read(digest + ".json"))
+          .filter(json -> Sha256.hex(json).equals(digest))
+          .map(JobSpec::fromJson);
+    } catch (IOException | UserErrorException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** All, the newest first. */
+  List<Entry> list() {
+    try {
+      List<Entry> all = new ArrayList<>();
+      for (Path file :
+          Files.notExists(directory)
+              ? List.<Path>of()
+              : SiteHome.newestFirst(directory, "*.json")) {
+        String digest = file.getFileName().toString().replace(".json", "");
+        job(digest)
+            .ifPresent(
+                job ->
+                    all.add(
+                        decision(digest)
+                            .map(
+                                made ->
+                                    new Entry(
+                                        job.name(),
+                                        digest,
+                                        made.approved() ? "approved" : "refused",
+                                        made.by(),
+                                        made.reason()))
+                            .orElse(new Entry(job.name(), digest, "waits", null, null))));
+      }
+      return all;
+    } catch (IOException e) {
+      throw unusable(e);
+    }
+  }
+
+  /** The one job of that name, or whose digest begins so. */
+  Entry find(String word) {
+    List<Entry> found =
+        list().stream()
+            .filter(
+                job ->
+                    job.name().equals(word)
+                        || (word.length() >= SHORT_DIGITS && job.digest().startsWith(word)))
+            .toList();
+    if (found.size() != 1) {
+      throw UserErrorException.usage(
+          found.isEmpty()
+              ? "this site knows no job %s: `tributary client jobs` shows all; name one, or at least %d digits of its digest"
+                  .formatted(word, SHORT_DIGITS)
+              : "%s stands for %d jobs: name one by its digest, %s"
+                  .formatted(
+                      word,
+                      found.size(),
+                      found.stream()
+                          .map(job -> job.digest() + " (" + job.state() + ")")
+                          .collect(Collectors.joining(" or "))));
+    }
+    return found.get(0);
+  }
+
+  void shownTo(String who, JobSpec job, String digest) {
+    audit.require(who, "read-job", "name", job.name(), "job", digest);
+    if (job(digest).isEmpty()) {
+      write(digest + ".json", job.toJson());
+    }
+    write(digest + ".read", new byte[0]);
+  }
+
+  synchronized void decideAs(String who, Entry job, boolean approved, @Nullable String reason) {
+    if (approved && !Files.exists(directory.resolve(job.digest() + ".read"))) {
+      throw UserErrorException.refused(
+          "job %s is not approved, because nobody has read it: first run `tributary client explain %s --config FILE`"
+              .formatted(job.name(), job.digest().substring(0, SHORT_DIGITS)));
+    }
+    // Work begins only after the line "approved", and has stopped before the line "refused".
+    Object[] facts = {"name", job.name(), "job", job.digest(), "reason", reason};
+    if (approved) {
+      audit.require(who, "approved", facts);
+    }
+    write(
+        job.digest() + ".decision",
+        ConfigReader.toCanonicalJson(
+            new Decision(job.digest(), approved, who, reason == null ? null : OneLine.of(reason))));
+    if (!approved) {
+      audit.note(who, "refused", facts);
+    }
+  }
+
+  private byte[] read(String name) throws IOException {
+    return BoundedFile.read(directory.resolve(name), ConfigReader.MAX_CONFIG_BYTES);
+  }
+
+  private void write(String name, byte[] bytes) {
+    try {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+      DurableFiles.writeOwnerOnly(directory.resolve(name), bytes);
+    } catch (IOException e) {
+      throw unusable(e);
+    }
+  }
+
+  private UserErrorException unusable(IOException e) {
+    return UserErrorException.failed(
+        "%s cannot be used (%s): ask as the site's user, and check its disk"
+            .formatted(directory, OneLine.of(e)),
+        e);
+  }
+}

@@ -1,0 +1,183 @@
+package io.tributary.client;
+
+import io.tributary.common.algorithm.QFedAvg;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
+import io.tributary.common.job.TaskJobs;
+import io.tributary.common.masks.Members;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.Feature;
+import io.tributary.common.store.Sha256;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Checks a job against a {@link SitePolicy}. The coordinator may hear every objection. */
+final class PolicyChecks {
+
+  static final String NO_STATISTICS =
+      "statistics have no noise and no masks, and epsilon does not cover them: this site gives them only with policy.statistics: true";
+
+  static final String LOSS = "held-out-loss";
+
+  static final String SCORES = "scores";
+
+  private PolicyChecks() {}
+
+  /**
+   * Why this site will not take the job, whatever its data is. Cheap even for a job made to be
+   * costly: a job cannot have more layers than {@link
+   * io.tributary.common.model.TransformerConfig#MAX_LAYERS}.
+   */
+  static Optional<String> objectionToModel(SitePolicy policy, JobSpec job) {
+    if (policy.columns() != null) {
+      List<String> others =
+          columnsOf(job).filter(name -> !policy.columns().contains(name)).toList();
+      if (!others.isEmpty()) {
+        return Optional.of("this site's policy.columns does not allow " + others);
+      }
+    }
+    long bytes = modelBytes(job);
+    if (job.model().base() != null && bytes + job.model().base().bytes() > policy.maxBaseBytes()) {
+      return Optional.of(
+          "the model has %s bytes with its base model, but this site's policy.max-base-bytes, or else its policy.max-model-bytes, is %s"
+              .formatted(bytes + job.model().base().bytes(), policy.maxBaseBytes()));
+    }
+    return bytes > policy.maxModelBytes()
+        ? Optional.of(
+            "the model has %s bytes but this site's policy.max-model-bytes is %s"
+                .formatted(bytes, policy.maxModelBytes()))
+        : objectionToSum(policy, job).or(() -> objectionToTerms(policy, job));
+  }
+
+  static Stream<String> columnsOf(JobSpec job) {
+    if (job.analysis() != null) {
+      return job.analysis().variables().stream().map(AnalysisRules.Variable::name);
+    }
+    if (job.asksStatistics()) {
+      return job.data().columns().stream().map(Statistics.Column::name);
+    }
+    return job.data().features() == null
+        ? Stream.empty()
+        : Stream.concat(
+            job.data().features().stream().map(Feature::name),
+            Stream.of(job.data().label().name()));
+  }
+
+  private static Optional<String> objectionToTerms(SitePolicy policy, JobSpec job) {
+    String why = null;
+    boolean trains = !job.asksStatistics() && job.analysis() == null;
+    ExternalConfig external = job.model().external();
+    if (policy.jobs() != null
+        && !allows(policy.jobs(), job.name(), List.of(Sha256.hex(job.toJson())))) {
+      why = "this site's policy.jobs has neither the job's name nor its digest";
+    } else if (job.asksStatistics() && !givesStatistics(policy)) {
+      why = NO_STATISTICS;
+    } else if (policy.models() != null
+        && trains
+        && !allows(
+            policy.models(),
+            Objects.toString(job.model().preset(), ""),
+            List.of(
+                modelDigest(job),
+                external == null ? "" : external.program(),
+                job.model().base() == null ? "" : job.model().base().digest()))) {
+      why = "this site's policy.models has neither the model's preset nor its digest";
+    } else if (job.algorithmUsed() instanceof QFedAvg
+        && !lets(policy, JobSpec.TRAINING_METRICS.get(0))) {
+      why =
+          "q-fedavg sends the training loss, and this site's policy.metrics does not let it leave";
+    } else if (policy.leastCohort() != null && job.round().quorum() < policy.leastCohort()) {
+      why =
+          "a round may close with %d updates (round.quorum) but this site's policy.least-cohort is %d"
+              .formatted(job.round().quorum(), policy.leastCohort());
+    } else if (policy.maxEpsilon() != null
+        && trains
+        && !(job.protectsRecords() && job.privacy().epsilon() <= policy.maxEpsilon())) {
+      why =
+          "this site's policy.max-epsilon is %s: state privacy.protect: record, and no larger epsilon"
+              .formatted(policy.maxEpsilon());
+    }
+    return Optional.ofNullable(why)
+        .or(() -> AnalysisPolicy.objection(policy, givesStatistics(policy), job))
+        .or(() -> objectionToUpdates(policy, job, job.rounds()));
+  }
+
+  /** Why this site will not make so many updates for one job, if so. */
+  static Optional<String> objectionToUpdates(SitePolicy policy, JobSpec job, long updates) {
+    if (policy.maxRounds() != null && updates > policy.maxRounds()) {
+      return Optional.of(
+          "the job asks for %d updates but this site's policy.max-rounds is %d"
+              .formatted(updates, policy.maxRounds()));
+    }
+    return Optional.ofNullable(policy.maxBytes())
+        .map(any -> updates * (job.updateBytes() + Members.mostTrailerBytes(job)))
+        .filter(bytes -> bytes > policy.maxBytes())
+        .map(
+            bytes ->
+                "%d updates have %d bytes but this site's policy.max-bytes is %d"
+                    .formatted(updates, bytes, policy.maxBytes()));
+  }
+
+  /** Of the job's {@code model} block. */
+  static String modelDigest(JobSpec job) {
+    return Sha256.hex(ConfigReader.toCanonicalJson(job.model()));
+  }
+
+  /** No name is as long as a digest, so none can pass for one. */
+  private static boolean allows(List<String> entries, String name, List<String> digests) {
+    return entries.stream()
+        .anyMatch(
+            entry ->
+                !entry.isEmpty()
+                    && (digests.contains(entry)
+                        || name.matches(Pattern.quote(entry).replace("*", "\\E.*\\Q"))));
+  }
+
+  static boolean lets(SitePolicy policy, String metric) {
+    return policy.metrics() == null || policy.metrics().contains(TaskJobs.metric(metric));
+  }
+
+  /** Why this site's update would be hidden among too few, if so. */
+  static Optional<String> objectionToSum(SitePolicy policy, JobSpec job) {
+    return policy.leastSum() == null
+            || job.rounds() == 0
+            || (job.masksUpdates() && job.round().quorum() >= policy.leastSum())
+        ? Optional.empty()
+        : Optional.of(
+            "%s but this site's policy.least-sum is %d: state privacy.masked: true and a round.quorum of at least that"
+                .formatted(
+                    job.masksUpdates()
+                        ? "round.quorum is " + job.round().quorum()
+                        : "the job is not masked",
+                    policy.leastSum()));
+  }
+
+  /** Why this site will not do so many steps in one task, if so. */
+  static Optional<String> objectionToSteps(SitePolicy policy, long steps) {
+    return steps > policy.maxStepsPerTask()
+        ? Optional.of(
+            "a task takes %s steps here but this site's policy.max-steps-per-task is %s"
+                .formatted(steps, policy.maxStepsPerTask()))
+        : Optional.empty();
+  }
+
+  /** Length of the job's model blob: its flat vector as floats. */
+  static long modelBytes(JobSpec job) {
+    return (long) job.modelConfig().layout().parameterCount() * Float.BYTES;
+  }
+
+  /** Whether exact counts may leave: as statistics, or in the answer to a check. */
+  static boolean givesStatistics(SitePolicy policy) {
+    return Objects.requireNonNullElse(
+        policy.statistics(),
+        policy.maxEpsilon() == null
+            && policy.leastSum() == null
+            && policy.metrics() == null
+            && policy.models() == null);
+  }
+}

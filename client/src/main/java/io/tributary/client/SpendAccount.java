@@ -1,0 +1,658 @@
+package io.tributary.client;
+
+import static io.tributary.common.config.UserErrorException.failed;
+import static io.tributary.common.config.UserErrorException.refused;
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.client.PrivacyAccount.Entry;
+import io.tributary.client.PrivacyAccount.Statement;
+import io.tributary.client.SpendFile.Line;
+import io.tributary.client.SpendFile.Plan;
+import io.tributary.client.data.Records;
+import io.tributary.client.train.PrivateData;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.privacy.Accountant;
+import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.store.HomeLock;
+import io.tributary.common.wire.Digest;
+import io.tributary.common.wire.TaskId;
+import io.tributary.training.PrivateSteps;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.DoublePredicate;
+import java.util.function.IntToDoubleFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A site's account of its private releases: chooses the noise of each, and refuses what would go
+ * beyond the job's epsilon or the site's budget. It believes nothing of a coordinator that would
+ * lower a cost. Every refusal is a {@link UserErrorException} in words that the coordinator may
+ * hear. Safe on any thread.
+ */
+final class SpendAccount {
+  private static final Logger LOG = LoggerFactory.getLogger(SpendAccount.class);
+
+  /** A run of which nothing was heard for so long is over. */
+  private static final long SILENCE_MILLIS = Duration.ofDays(30).toMillis();
+
+  /** A clock that moves by more has jumped. */
+  private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+
+  /** At which a site without a budget is shown its epsilon. */
+  private static final double SHOWN_DELTA = 1e-6;
+
+  private final SpendFile file; // null: nothing is written
+  private final SiteBudget budget; // null: no bound
+  private final Clock clock;
+  private final long openedMillis;
+  private final long openedNanos = System.nanoTime();
+  private final Map<String, Run> runs = new LinkedHashMap<>();
+  private final Map<String, SpendFile.Lost> shown = new TreeMap<>(); // by run
+  private final byte[] secret;
+
+  private record Step(double rate, double sigma) {}
+
+  /** The lines of one run, added up. */
+  private static final class Run {
+    final Map<Step, Double> steps = new HashMap<>();
+    final Map<String, Line> judged = new HashMap<>(); // by model
+    Plan plan; // null for lines that were added by hand
+    Line lastUpdate;
+    long updates;
+    long missing;
+    double judging; // its cost at order 1
+    int round; // the newest that is behind it
+
+    void add(Line line) {
+      switch (line.kind()) {
+        case Line.TRAIN -> {
+          updates++;
+          lastUpdate = line;
+          steps.merge(new Step(line.rate(), line.sigma()), (double) line.steps(), Double::sum);
+        }
+        case Line.JUDGE -> {
+          judged.put(line.model(), line);
+          judging += Accountant.cost(1, line.sigma(), 1);
+        }
+        case Line.MISSING -> {
+          missing += line.rounds();
+          steps.merge(
+              new Step(line.rate(), line.sigma()),
+              (double) line.steps() * line.rounds(),
+              Double::sum);
+          judging +=
+              line.judgeSigma() == null
+                  ? 0
+                  : line.rounds() * Accountant.cost(1, line.judgeSigma(), 1);
+        }
+        default -> throw new IllegalArgumentException("a line is of kind " + line.kind());
+      }
+      round = Math.max(round, line.round() == null ? 0 : line.round());
+    }
+
+    double training(int order) {
+      return steps.entrySet().stream()
+          .mapToDouble(
+              each ->
+                  each.getValue()
+                      * Accountant.cost(each.getKey().rate(), each.getKey().sigma(), order))
+          .sum();
+    }
+
+    /** A record stands on one side in a run. */
+    double spent(int order) {
+      return Math.max(training(order), judging * order);
+    }
+
+    /** With so many more rounds of a plan, and the evaluations before and after them. */
+    double with(Plan by, int rounds, int order) {
+      long judgings = Math.max(0, Math.min(rounds + 1, by.rounds() + 1 - judged.size() - missing));
+      return Math.max(
+          training(order)
+              + (double) rounds * by.steps() * Accountant.cost(by.rate(), by.sigma(), order),
+          judging * order + judgings * Accountant.cost(1, by.judgeSigma(), order));
+    }
+  }
+
+  private SpendAccount(SpendFile file, byte[] secretWithoutFile, SiteBudget budget, Clock clock) {
+    this.file = file;
+    this.budget = budget;
+    this.clock = clock;
+    this.openedMillis = clock.millis();
+    this.secret =
+        file == null
+            ? secretWithoutFile
+            : file.read(
+                line -> run(line.run()).add(line),
+                (run, plan) -> run(run).plan = plan,
+                lost -> shown.put(lost.run(), lost));
+  }
+
+  /** Opens the account of a home that the caller holds. */
+  static SpendAccount open(Path home, SiteBudget budget, Clock clock) {
+    SpendAccount account = new SpendAccount(new SpendFile(home), null, budget, clock);
+    try {
+      account.file.settle();
+    } catch (IOException e) {
+      throw failed(
+          "the spend file in "
+              + home
+              + " cannot be written ("
+              + OneLine.of(e)
+              + "): check its disk",
+          e);
+    }
+    return account;
+  }
+
+  /** An account that ends with the process. */
+  static SpendAccount inMemory(byte[] secret, SiteBudget budget, Clock clock) {
+    return new SpendAccount(null, secret, budget, clock);
+  }
+
+  /** Reads a site's account to look at it, also while its client runs. */
+  static SpendAccount read(SiteConfig site) {
+    return SiteHome.lacksAccount(site.homePath())
+        ? inMemory(SpendFile.newSecret(), site.privacy(), Clock.systemUTC())
+        : new SpendAccount(new SpendFile(site.homePath()), null, site.privacy(), Clock.systemUTC());
+  }
+
+  /**
+   * Runs whose log a home has, but no receipt and no line: it took no part, or was restored from
+   * before them. Runs that its audit has from their beginning, with its answer, are left out.
+   */
+  synchronized List<String> strangeRuns(Path home) throws IOException {
+    return UnexplainedRuns.in(home).stream()
+        .filter(run -> !runs.containsKey(run) && !shown.containsKey(run))
+        .toList();
+  }
+
+  /**
+   * Enters a use of the data that this home does not know of; the site's client must not run.
+   *
+   * @param judgeSigma noise of one evaluation a round; null for none
+   */
+  static void add(
+      SiteConfig site,
+      String name,
+      int rounds,
+      double sigma,
+      double rate,
+      int steps,
+      Double judgeSigma) {
+    try (HomeLock lock = HomeLock.acquire(site.homePath())) {
+      SiteHome.keepThreads(lock.home(), TrainingChoices.threadsOrAllCores(site.training()));
+      var unusedMade = SiteHome.open(lock.home());
+      open(lock.home(), site.privacy(), Clock.systemUTC())
+          .write(Line.missing(name, rounds, sigma, rate, steps, judgeSigma));
+    } catch (IOException e) {
+      throw failed(
+          "the line was not written (" + OneLine.of(e) + "): check the disk of " + site.home(), e);
+    }
+  }
+
+  // ---- after a restore ----
+
+  /** Whether the lines of a run are fewer than these releases. */
+  synchronized boolean lacks(String name, int updates, int evaluations) {
+    return lackingRounds(runs.getOrDefault(name, new Run()), updates, evaluations) > 0;
+  }
+
+  /** Missing rounds stand for one evaluation more than their number: that of round 0. */
+  private static long lackingRounds(Run run, int updates, int evaluations) {
+    long unjudged = (long) evaluations - run.judged.size();
+    return Math.max(updates - run.updates, unjudged == 1 ? 1 : unjudged - 1) - run.missing;
+  }
+
+  /** From now on nothing is released until this is charged. */
+  synchronized void shown(SpendFile.Lost lost) throws IOException {
+    shown.put(lost.run(), lost);
+    if (file != null) {
+      file.keep(lost);
+    }
+  }
+
+  /** The runs in which this site has sent more than its spend file says. */
+  synchronized List<String> lostRuns() {
+    return shown.values().stream()
+        .filter(lost -> lacks(lost.run(), lost.updates(), lost.evaluations()))
+        .map(SpendFile.Lost::run)
+        .toList();
+  }
+
+  /**
+   * Charges every round up to the site's last one: after rounds that it had missed, it has used
+   * less noise.
+   */
+  synchronized void chargeLost() throws IOException {
+    for (String name : lostRuns()) {
+      SpendFile.Lost lost = shown.get(name);
+      Run run = run(name);
+      Plan plan = run.plan == null ? lost.plan() : run.plan;
+      int rounds =
+          (int)
+              Math.max(
+                  lackingRounds(run, lost.updates(), lost.evaluations()),
+                  lost.lastRound() - run.updates - run.missing);
+      boolean oneMore = lost.evaluations() > run.judged.size() + run.missing + rounds;
+      write(
+          Line.missing(
+              name,
+              rounds,
+              plan.sigma(),
+              plan.rate(),
+              plan.steps(),
+              plan.judgeSigma() * (oneMore ? Math.sqrt(rounds / (rounds + 1.0)) : 1)));
+    }
+  }
+
+  private void requireNothingLost() {
+    if (!lostRuns().isEmpty()) {
+      throw refused(
+          "this site's home was restored from an older backup, so its privacy budget is not known: stop its client, and run `tributary client accept-restore` there");
+    }
+  }
+
+  // ---- before a job ----
+
+  /** Whether a job is this account's matter: all are at a site with a budget. */
+  boolean governs(JobSpec job) {
+    return (budget != null && !job.asksStatistics() && job.analysis() == null)
+        || job.protectsRecords(); // of those, the policy decides
+  }
+
+  /**
+   * Splits the records for a job; refuses for their number and for missing columns, never for what
+   * they hold.
+   */
+  PrivateTerms terms(JobSpec job, Supplier<PrivateData> source) {
+    if (!job.protectsRecords()) {
+      throw refused(
+          "this site has a privacy budget, and takes only jobs with privacy.protect: record");
+    }
+    PrivateData data = source.get();
+    if (!data.missingColumns().isEmpty()) {
+      throw usage(
+          "this site's table has no column for %s: `tributary client data` at the site says what to do"
+              .formatted(data.missingColumns()));
+    }
+    int count = data.records().count();
+    double delta = Math.max(job.privacy().delta(), budget == null ? 0 : budget.delta());
+    if (delta * count >= 1) {
+      throw usage(
+          "privacy.delta of the %s is %s but must be below 1 / %d, the number of this site's records: lower it"
+              .formatted(delta == job.privacy().delta() ? "job" : "site", delta, count));
+    }
+    Records.Split split = data.records().split(secret, job);
+    if (split.heldOut().length == 0 || (split.training().length == 0 && job.rounds() > 0)) {
+      throw usage(
+          "the split leaves one side without a record: the site needs more (a text file is one"
+              + " record), or the job another data.held-out-share or seed");
+    }
+    return new PrivateTerms(job, data, split);
+  }
+
+  /** Refuses a new job that does not fit; changes nothing. */
+  synchronized void check(PrivateTerms terms) {
+    requireNothingLost();
+    requireSteadyClock();
+    requireRoom(new Run(), plan(terms, ""), 0);
+  }
+
+  /** What is promised of a job, and what it costs, for people. */
+  synchronized List<String> explain(PrivateTerms terms) {
+    Plan plan = plan(terms, "");
+    JobSpec job = terms.job();
+    IntToDoubleFunction cost = order -> new Run().with(plan, plan.rounds(), order);
+    Statement now = statement();
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "Private: each of %,d records, epsilon %.2f (delta %s) for %d rounds; noise %.2f times"
+                + " what one record can add.",
+            terms.data().records().count(),
+            job.privacy().epsilon(),
+            PrivacyAccount.shown(job.privacy().delta()),
+            job.rounds(),
+            plan.sigma()));
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "Budget: %.2f of %s spent (delta %s); this job %.2f, together %.2f.",
+            now.spent(),
+            budget == null ? "no bound" : String.format(Locale.ROOT, "%.2f", budget.epsilon()),
+            PrivacyAccount.shown(now.delta()),
+            Accountant.epsilon(cost, now.delta()),
+            Accountant.epsilon(
+                order -> promised(null, order) + cost.applyAsDouble(order), now.delta())));
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "Each validation loss of this site has a noise of about %.2f.",
+            PrivateSteps.lossSpread(job, plan.judgeSigma())
+                / PrivateSteps.LOSS_UNITS
+                / terms.split().heldOut().length));
+    lines.add(
+        terms.data().records().arePersons()
+            ? "A record is a person, with all of that person's rows."
+            : "A record is ONE row or text. If a person has several, state data.person in the"
+                + " site's file.");
+    if (!fits(null, cost) && budget.partial()) {
+      lines.add(
+          "The budget lasts for %d of these rounds. If round.quorum needs this site, the job then fails, and what was spent stays spent."
+              .formatted(
+                  IntStream.range(1, job.rounds())
+                      .takeWhile(rounds -> fits(null, order -> new Run().with(plan, rounds, order)))
+                      .count()));
+    }
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "As options of `client budget --add`: --records %d --batch-size %d --steps %d --rounds"
+                + " %d --noise %.2f --judge-noise %.2f",
+            terms.split().training().length,
+            job.local().batchSize(),
+            plan.steps(),
+            plan.rounds(),
+            plan.sigma(),
+            plan.judgeSigma()));
+    if (job.data().features() != null) {
+      lines.add(
+          "If the job's ranges, means, deviations or values came out of the sites' data, as by `job"
+              + " new`, epsilon does not cover them.");
+    }
+    if (file == null) {
+      lines.add(
+          "The split is drawn when the site first starts: counts and noise will differ a little.");
+    }
+    return lines;
+  }
+
+  private Plan plan(PrivateTerms terms, String jobDigest) {
+    return NoisePlan.of(terms.job(), jobDigest, terms.rate(), budget);
+  }
+
+  private void requireRoom(Run run, Plan plan, int roundsBehind) {
+    int toCome = plan.rounds() - roundsBehind;
+    if (budget == null
+        || fits(
+            run, order -> run.with(plan, budget.partial() ? Math.min(1, toCome) : toCome, order))) {
+      return;
+    }
+    int more =
+        IntStream.range(1, toCome)
+            .filter(rounds -> !fits(run, order -> run.with(plan, rounds, order)))
+            .findFirst()
+            .orElse(toCome);
+    throw refused(
+        "this site's privacy budget would be spent in round %d of %d: lower the job's privacy.epsilon%s"
+            .formatted(
+                roundsBehind + more,
+                plan.rounds(),
+                more > 1 ? ", or the site states privacy.partial: true" : ""));
+  }
+
+  /** Whether the budget has room for a run at this cost, beside all others. */
+  private boolean fits(Run run, IntToDoubleFunction cost) {
+    if (budget == null) {
+      return true;
+    }
+    int order = Accountant.budgetOrder(budget.epsilon(), budget.delta());
+    return promised(run, order) + cost.applyAsDouble(order)
+        <= Accountant.capacity(budget.epsilon(), budget.delta(), order);
+  }
+
+  /** What all other runs have spent; those under way with their rounds to come. */
+  private double promised(Run except, int order) {
+    return runs.values().stream()
+        .filter(run -> run != except)
+        .mapToDouble(
+            run ->
+                isUnderWay(run) && run.plan.whole()
+                    ? run.with(run.plan, Math.max(0, run.plan.rounds() - run.round), order)
+                    : run.spent(order))
+        .sum();
+  }
+
+  // ---- within a run ----
+
+  /**
+   * Takes a task of a run on. With the first, the whole run must fit.
+   *
+   * @param held how many published rounds have an update of this site, as others say
+   * @return whether the run is new here
+   */
+  synchronized boolean admit(TaskId task, Digest job, PrivateTerms terms, LongSupplier held)
+      throws IOException {
+    requireSteadyClock();
+    requireNothingLost();
+    Run run = runs.getOrDefault(task.runId(), new Run());
+    if (run.plan != null && !run.plan.job().equals(job.hex())) {
+      throw usage("this run began here with another job: submit the job anew");
+    }
+    boolean isNew = run.plan == null;
+    Plan plan = isNew ? plan(terms, job.hex()) : run.plan;
+    long known = run.updates + run.missing;
+    long lacking =
+        known < task.publishedRounds()
+            ? Math.min(held.getAsLong(), task.publishedRounds()) - known
+            : 0;
+    if (!isUnderWay(
+        run)) { // With what is lacking: a job that was never taken must not leave a line.
+      requireRoom(run, plan, task.publishedRounds() - (int) Math.max(0, lacking));
+    }
+    if (!isUnderWay(run) || clock.millis() - plan.heardMillis() > DAY_MILLIS) {
+      boolean whole =
+          isUnderWay(run)
+              ? plan.whole()
+              : fits(
+                  run,
+                  order ->
+                      run.with(
+                          plan,
+                          plan.rounds() - task.publishedRounds() + (int) Math.max(0, lacking),
+                          order));
+      keep(task.runId(), plan, whole, Math.max(1, clock.millis()));
+    }
+    if (lacking > 0) {
+      write(
+          Line.missing(
+              task.runId(),
+              (int) lacking,
+              plan.sigma(),
+              plan.rate(),
+              plan.steps(),
+              plan.judgeSigma()));
+      if (file != null) {
+        LOG.warn(
+            "run={} {} rounds have an update of this site that its spend file lacks: they are"
+                + " charged now. If this home is a restored backup, see docs/how-to/backups.md",
+            task.runId(),
+            lacking);
+      }
+    }
+    return isNew;
+  }
+
+  /**
+   * The noise of a round: the least with which the run's lines and all its rounds to come stay
+   * within the job's epsilon.
+   */
+  synchronized double noise(TaskId task, PrivateTerms terms) {
+    Run run = run(task.runId());
+    if (run.lastUpdate != null && run.lastUpdate.round() >= task.round()) {
+      throw usage(
+          "this site has trained round %d of this run already, and never trains a private round twice"
+              .formatted(run.lastUpdate.round()));
+    }
+    JobSpec job = terms.job();
+    int order = run.plan.order();
+    double left =
+        Accountant.capacity(job.privacy().epsilon(), job.privacy().delta(), order)
+            - run.training(order);
+    double toCome = (double) (job.rounds() - task.publishedRounds()) * job.local().steps();
+    DoublePredicate enough = sigma -> toCome * Accountant.cost(terms.rate(), sigma, order) <= left;
+    double least = NoisePlan.drawable(Accountant.leastNoise(enough), job);
+    // A site that has missed rounds may need less noise than planned, which its budget has not
+    // reserved.
+    DoublePredicate reserved =
+        sigma ->
+            fits(run, at -> run.training(at) + toCome * Accountant.cost(terms.rate(), sigma, at));
+    double sigma = least >= run.plan.sigma() || reserved.test(least) ? least : run.plan.sigma();
+    requireFit(Line.train(task, sigma, terms.rate(), job.local().steps(), LogEntry.NOTHING));
+    return sigma;
+  }
+
+  /** The evaluation of a model, if it was released before. */
+  synchronized Optional<Line> judged(TaskId task, Digest model) {
+    return Optional.ofNullable(run(task.runId()).judged.get(model.hex()));
+  }
+
+  /** The noise of a new evaluation. */
+  synchronized double judgeNoise(TaskId task) {
+    double sigma = run(task.runId()).plan.judgeSigma();
+    requireFit(Line.judge(task, sigma, LogEntry.NOTHING, 0, 0));
+    return sigma;
+  }
+
+  /** Charges a release, durably, before it leaves; what does not fit is not written. */
+  synchronized void charge(Line line) throws IOException {
+    requireFit(line);
+    write(line);
+  }
+
+  private void requireFit(Line line) {
+    requireNothingLost();
+    Run run = run(line.run());
+    if (line.kind().equals(Line.JUDGE) && run.judged.size() + run.missing > run.plan.rounds()) {
+      throw usage(
+          "this site has evaluated as many models of this run as its epsilon allows: rounds + 1");
+    }
+    Run more = new Run();
+    more.add(line);
+    if (!fits(
+        run,
+        order ->
+            Math.max(
+                run.training(order) + more.training(order),
+                (run.judging + more.judging) * order))) {
+      throw refused("this site's privacy budget is spent");
+    }
+  }
+
+  /** Whether a line names an update that waits in the outbox. */
+  synchronized boolean isCharged(ReadyUpdate update) {
+    Run run = runs.get(update.task().runId());
+    return run != null
+        && run.lastUpdate != null
+        && run.lastUpdate.update().equals(update.manifest().digest().hex());
+  }
+
+  /** A run is over: its rounds to come are free again. */
+  synchronized void ended(String name) throws IOException {
+    if (runs.containsKey(name) && isUnderWay(run(name))) {
+      keep(name, run(name).plan, false, 0);
+    }
+  }
+
+  /** Whether a run has ended, or has been silent for long by a clock that has not jumped. */
+  synchronized boolean isOver(String name) {
+    return runs.containsKey(name) && !isUnderWay(run(name)) && isClockSteady();
+  }
+
+  private boolean isUnderWay(Run run) {
+    return run.plan != null
+        && run.plan.heardMillis() != 0
+        && clock.millis() - run.plan.heardMillis() <= SILENCE_MILLIS + DAY_MILLIS;
+  }
+
+  private boolean isClockSteady() {
+    long now = clock.millis();
+    return file == null
+        || Math.abs(
+                now - openedMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - openedNanos))
+            <= DAY_MILLIS;
+  }
+
+  private void requireSteadyClock() {
+    if (!isClockSteady()) {
+      throw usage(
+          "this site's clock has jumped by more than a day, to %s: set it right, or if it is right start the client again"
+              .formatted(clock.instant().truncatedTo(ChronoUnit.SECONDS)));
+    }
+  }
+
+  // ---- the lines ----
+
+  /** What is spent, run by run. */
+  synchronized Statement statement() {
+    double delta = budget == null ? SHOWN_DELTA : budget.delta();
+    List<Entry> entries = new ArrayList<>();
+    runs.forEach(
+        (name, run) ->
+            entries.add(
+                new Entry(
+                    name,
+                    run.updates,
+                    run.judged.size(),
+                    run.missing,
+                    Accountant.epsilon(run::spent, delta),
+                    isUnderWay(run))));
+    return new Statement(
+        budget == null ? null : budget.epsilon(),
+        delta,
+        Accountant.epsilon(
+            order -> runs.values().stream().mapToDouble(run -> run.spent(order)).sum(), delta),
+        Accountant.epsilon(order -> promised(null, order), delta),
+        entries);
+  }
+
+  private void keep(String name, Plan plan, boolean whole, long heardMillis) throws IOException {
+    Plan heard =
+        new Plan(
+            plan.job(),
+            plan.order(),
+            plan.rounds(),
+            plan.rate(),
+            plan.steps(),
+            plan.sigma(),
+            plan.judgeSigma(),
+            whole,
+            heardMillis);
+    if (file != null) {
+      file.keep(name, heard);
+    }
+    run(name).plan = heard;
+  }
+
+  private void write(Line line) throws IOException {
+    requireSteadyClock();
+    if (file != null) {
+      file.append(line, clock.instant().truncatedTo(ChronoUnit.SECONDS));
+    }
+    run(line.run()).add(line);
+  }
+
+  private Run run(String name) {
+    return runs.computeIfAbsent(name, any -> new Run());
+  }
+}

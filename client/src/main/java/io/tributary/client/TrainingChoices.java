@@ -1,0 +1,61 @@
+package io.tributary.client;
+
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.config.ThreadsVariable;
+import io.tributary.common.job.JobSpec;
+
+/** Applies a site's {@link SiteTraining} to a job and to the machine. */
+final class TrainingChoices {
+
+  static final int MAX_THREADS = 256;
+
+  private TrainingChoices() {}
+
+  /** The stated number of threads, or as many as there are cores: of its container, if in one. */
+  static int threadsOrAllCores(SiteTraining training) {
+    return training.threads() == null
+        ? Math.min(
+            MAX_THREADS, ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()))
+        : training.threads();
+  }
+
+  /**
+   * The job as this site trains it.
+   *
+   * @throws TaskRefusedException if the job does not leave the choice to the site, or not this one
+   */
+  static JobSpec chosen(SiteTraining training, JobSpec job) {
+    if (training.steps() == null) {
+      return job;
+    }
+    SiteSteps range = job.local().siteSteps();
+    if (range == null) {
+      throw new TaskRefusedException(
+          ("this site's training.steps is %s but the job has no local.site-steps: the site must"
+                  + " remove training.steps, or the job must state the range within which sites may"
+                  + " choose")
+              .formatted(training.steps()));
+    }
+    if (training.steps() < range.least() || training.steps() > range.most()) {
+      throw new TaskRefusedException(
+          ("this site's training.steps is %s but the job's local.site-steps are %s to %s: the site"
+                  + " must choose a number within them, or the job must widen them")
+              .formatted(training.steps(), range.least(), range.most()));
+    }
+    return job.withLocal(job.local().withSteps(training.steps()));
+  }
+
+  /** Who says how many steps a task has, for people. */
+  static String stepsOrigin(SiteTraining training, JobSpec job) {
+    SiteSteps range = job.local().siteSteps();
+    if (range == null) {
+      return "the job";
+    }
+    String who =
+        training.steps() == null
+            ? "the job; training.steps of this site could say %s to %s"
+            : "training.steps of this site, within %s to %s";
+    return who.formatted(range.least(), range.most());
+  }
+}

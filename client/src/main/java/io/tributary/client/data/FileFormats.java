@@ -1,0 +1,78 @@
+package io.tributary.client.data;
+
+import io.tributary.client.data.formats.BinaryTables;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** Tells a file's format from its name, or from its first bytes. */
+final class FileFormats {
+  private FileFormats() {}
+
+  /** Whether a directory has CoNLL files at its top, and nothing else. */
+  static boolean holdsOnlyConll(Path directory) {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries
+          .filter(entry -> !FileListing.hidden(entry))
+          .map(entry -> ofFile(entry) == DataFormat.CONLL && Files.isRegularFile(entry))
+          .reduce(Boolean::logicalAnd)
+          .orElse(false);
+    } catch (IOException e) {
+      return false; // whoever reads it says why
+    }
+  }
+
+  /** Whether a file is named as JSON, which may be JSON Lines or one list. */
+  static boolean isJson(Path file) {
+    return file.toString().matches("(?is).*\\.json(\\.gz)?");
+  }
+
+  /** The format that a file's ending stands for, pictures aside. */
+  static DataFormat ofFile(Path file) {
+    String ending = ending(Path.of(file.toString().replaceFirst("(?i)\\.gz$", "")));
+    return switch (ending) {
+      case "csv", "tsv" -> DataFormat.CSV;
+      case "sql" -> DataFormat.SQL;
+      case "conll", "conllu", "iob", "iob2", "bio" -> DataFormat.CONLL;
+      case "jsonl", "ndjson" -> DataFormat.JSON_LINES;
+      default -> BinaryTables.endings().contains(ending) ? DataFormat.CSV : DataFormat.TEXT;
+    };
+  }
+
+  /**
+   * Whether a file of another ending is Excel's "Text (Tab delimited)" or "Unicode Text". Plain
+   * text may have tabs too, so the site must name columns, or the file be UTF-16 unannounced.
+   */
+  static boolean isTabbedText(DataSource source) {
+    if (!Files.isRegularFile(SourceKeys.location(source))) {
+      return false;
+    }
+    try (InputStream in = UnpackedBytes.of(SourceKeys.location(source))) {
+      byte[] head = in.readNBytes(16 << 10);
+      TextEncoding encoding = EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8);
+      List<String> lines = new String(head, DecodingReader.charset(encoding)).lines().toList();
+      return (source.text() != null
+              || source.label() != null
+              || source.columns() != null
+              || (encoding != TextEncoding.UTF_8 && source.encoding() == TextEncoding.AUTO))
+          && 2 * lines.stream().filter(line -> line.strip().contains("\t")).count() > lines.size();
+    } catch (IOException e) {
+      return false; // whoever reads it says why
+    }
+  }
+
+  /** What follows the last dot of a file's name, in lower case; empty without a dot. */
+  static String ending(Path file) {
+    String name = String.valueOf(file.getFileName());
+    int dot = name.lastIndexOf('.');
+    return dot < 0 ? "" : name.substring(dot + 1).toLowerCase(Locale.ROOT);
+  }
+
+  static boolean hasRows(DataFormat format) {
+    return format == DataFormat.CSV || format == DataFormat.JSON_LINES;
+  }
+}

@@ -1,0 +1,79 @@
+package io.tributary.client.data;
+
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.tags.Tag;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Interprets the keys of a {@link DataSource}, and supplies those that it leaves out. */
+final class SourceKeys {
+  private SourceKeys() {}
+
+  /** The format of one of its files by its ending, or by its tabs if it is the only one. */
+  static DataFormat formatOf(DataSource source, Path file) {
+    DataFormat found = FileFormats.ofFile(file);
+    return found == DataFormat.TEXT
+            && file.equals(location(source))
+            && FileFormats.isTabbedText(source)
+        ? DataFormat.CSV
+        : found;
+  }
+
+  /** The markers that {@link DataSource#missingValues} adds. */
+  static Vocabulary statedMissing(DataSource source) {
+    return Vocabulary.ofValues(source.missingValues() == null ? List.of() : source.missingValues());
+  }
+
+  /**
+   * The source with its format filled in from what is there.
+   *
+   * @throws UserErrorException if the keys do not fit it
+   */
+  static DataSource completed(DataSource source) {
+    if (source.format() != null) {
+      return source;
+    }
+    DataFormat found = DataFormat.at(location(source));
+    if (found == DataFormat.FOLDERS && FileFormats.holdsOnlyConll(location(source))) {
+      found = DataFormat.CONLL;
+    }
+    try {
+      return Kinds.with(
+          source, "format", found == DataFormat.TEXT ? formatOf(source, location(source)) : found);
+    } catch (IllegalArgumentException e) {
+      throw new UserErrorException(UserErrorException.Kind.USAGE, e.getMessage(), e);
+    }
+  }
+
+  /** {@link DataSource#path} as one. */
+  static Path location(DataSource source) {
+    return Path.of(source.path());
+  }
+
+  /** The job's name for a tag, which is mapped whole or by its entity type. */
+  static String tagFor(DataSource source, String own) {
+    Tag tag = Tag.of(own);
+    if (!source.labelFor(own).equals(own) || !own.endsWith(tag.type())) {
+      return source.labelFor(own);
+    }
+    String type = source.labelFor(tag.type());
+    return type.equals(Tag.OUTSIDE)
+        ? type
+        : own.substring(0, own.length() - tag.type().length()) + type;
+  }
+
+  /** The stated delimiter, or else the likeliest for a file's ending. */
+  static char delimiterOf(DataSource source, Path file) {
+    if (source.delimiter() == null) {
+      return FileFormats.ending(file).equals("tsv") ? '\t' : ',';
+    }
+    return source.delimiter().equals("tab") ? '\t' : source.delimiter().charAt(0);
+  }
+
+  /** Whether the first row names the columns. */
+  static boolean hasHeader(DataSource source) {
+    return source.header() == null || source.header();
+  }
+}

@@ -1,0 +1,21 @@
+package io.tributary.client.data;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where one text lies among all texts of a site, and what its row says of it.
+ *
+ * @param label the job's word for what it is; null if it has none
+ * @param start its first byte, or token
+ * @param end after its last
+ */
+record TextRange(@Nullable String label, int start, int end, Markup markup) {
+  TextRange(@Nullable String label, int start, int end) {
+    this(label, start, end, Markup.NONE);
+  }
+
+  /** Whether it has neither a label, nor a list of them, nor tags. */
+  boolean isUnlabelled() {
+    return label == null && markup.kind() == Markup.Kind.NONE;
+  }
+}
