@@ -1,0 +1,335 @@
+package io.tributary.client.data;
+
+import io.tributary.client.data.DataProblem.Severity;
+import io.tributary.client.data.cells.NumberStyle;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Words;
+import io.tributary.common.config.ClosestName;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.Word;
+import io.tributary.common.model.Feature;
+import io.tributary.common.wire.SiteCheck;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts what one of a job's columns holds in a site's table, says what is wrong with it, and
+ * proposes the entry of {@code data.columns} that would mend it.
+ */
+final class ColumnFindings {
+
+  private static final int MAX_NAMED_VALUES = 20;
+
+  private final Table table;
+  private final ColumnConversion conversion;
+  private final Feature feature;
+  private final DataSource.Column here;
+  private final int column;
+  private final boolean isLabel;
+  private final boolean ambiguous;
+  private final @Nullable DataProblem mistyping;
+
+  private final Map<Integer, Integer> unknownCells = new LinkedHashMap<>(); // with their first rows
+  private long unknown;
+  private long dropped;
+  private long numbers;
+  private float least = Float.POSITIVE_INFINITY;
+  private float most = Float.NEGATIVE_INFINITY;
+  private long outside;
+  private int firstOutside;
+
+  /**
+   * Begins with no rows.
+   *
+   * @param ambiguous whether two columns of the table have the name
+   * @param mistyping what to report if the site's entry for the column has a typing error
+   */
+  ColumnFindings(
+      Table table,
+      ColumnConversion conversion,
+      boolean isLabel,
+      boolean ambiguous,
+      @Nullable DataProblem mistyping) {
+    this.table = table;
+    this.conversion = conversion;
+    this.feature = conversion.feature();
+    this.here = conversion.here();
+    this.column = conversion.column();
+    this.isLabel = isLabel;
+    this.ambiguous = ambiguous;
+    this.mistyping = mistyping;
+  }
+
+  Feature feature() {
+    return feature;
+  }
+
+  boolean isMissing() {
+    return column < 0;
+  }
+
+  /** The number of cells that the job cannot read, or would read wrongly. */
+  long unreadableCells() {
+    return isMisread() ? numbers : unknown;
+  }
+
+  /** Whether enough numbers point to another unit that a coordinator may hear of it. */
+  boolean reportsOtherUnit() {
+    return hasOtherUnit() && outside >= SiteCheck.LEAST_COUNT;
+  }
+
+  /** Whether this is a numeric feature that the site does not scale itself. */
+  boolean isScaledByJob() {
+    return !isLabel && !feature.categorical() && feature.scale() == null;
+  }
+
+  /** The distance from the smallest number to the largest, after the job's scaling. */
+  double scaledRange() {
+    return (most - least) / feature.spread();
+  }
+
+  /** Whether there is something for {@link #proposal} to mend. */
+  boolean needsEntry() {
+    return (column < 0 || unknown > 0 || hasOtherUnit()) && !isMistyped() && !isMisread();
+  }
+
+  private boolean isMistyped() {
+    return mistyping != null && mistyping.severity() == Severity.REFUSED;
+  }
+
+  /** Counts what a row has here, and says whether that can be used. */
+  boolean count(int row, int[] cells) {
+    if (column < 0) {
+      return false;
+    }
+    float value = conversion.value(cells);
+    if (value == ColumnConversion.UNKNOWN) {
+      unknown++;
+      if (unknownCells.size() < MAX_NAMED_VALUES) {
+        unknownCells.putIfAbsent(cells[column], row);
+      }
+      return false;
+    }
+    if (Float.isNaN(value)) {
+      dropped += Float.isNaN(conversion.gap()) ? 1 : 0;
+      return !Float.isNaN(conversion.gap());
+    }
+    numbers++;
+    least = Math.min(least, value);
+    most = Math.max(most, value);
+    if (conversion.isOutside(value) && outside++ == 0) {
+      firstOutside = row;
+    }
+    return true;
+  }
+
+  private boolean hasOtherUnit() {
+    return 2 * outside > numbers;
+  }
+
+  private Optional<DataProblem> doubt() {
+    return column < 0 || feature.categorical()
+        ? Optional.empty()
+        : table
+            .decisions()
+            .doubt(column, feature.name())
+            .filter(doubt -> doubt.severity() == Severity.WARNING);
+  }
+
+  /**
+   * Whether the job's range speaks against a number format that was doubtful anyway, and for the
+   * other one.
+   */
+  private boolean isMisread() {
+    if (numbers == 0 || doubt().isEmpty()) {
+      return false;
+    }
+    boolean tiny =
+        feature.scale() == null
+            && Math.max(Math.abs(least), Math.abs(most)) < feature.spread() / 100;
+    return (hasOtherUnit() && !conversion.isOutside(least / 1_000))
+        || ((hasOtherUnit() || tiny) && !conversion.isOutside(least * 1_000));
+  }
+
+  private List<String> unknownWords() {
+    Map<String, String> words = new LinkedHashMap<>();
+    unknownCells.values().stream()
+        .map(table.texts(column)::apply)
+        .forEach(word -> words.putIfAbsent(Words.valueKey(word), word));
+    return List.copyOf(words.values());
+  }
+
+  /** Adds the findings. For a missing column, it suggests one of the {@code unread} names. */
+  void addProblems(List<DataProblem> problems, boolean withDropped, List<String> unread) {
+    if (mistyping != null) {
+      problems.add(mistyping);
+    }
+    doubt()
+        .map(doubt -> isMisread() ? Kinds.with(doubt, "severity", Severity.REFUSED) : doubt)
+        .ifPresent(problems::add);
+    if (column < 0 && !isMistyped()) {
+      String why =
+          ambiguous
+              ? "two columns are called " + here.name() + ": rename one"
+              : "there is no column %s: %s Say what the job's %s is called here by data.columns in the site's file"
+                  .formatted(
+                      here.name(),
+                      like(here.name(), unread)
+                          .map(name -> "did you mean " + name + "?")
+                          .orElse(
+                              "the columns are "
+                                  + DataErrors.shown(table.names())
+                                  + " (if that is not the header, state data.header-line)."),
+                      feature.name());
+      problems.add(new DataProblem(Severity.REFUSED, table.source().path(), null, why));
+    }
+    if (unknown > 0) {
+      List<String> words = unknownWords();
+      String remedy =
+          feature.categorical()
+              ? "none of the job's %s (%s): mend the rows, or map them by data.columns.%s.values in the site's file"
+                  .formatted(
+                      isLabel ? "classes" : "values",
+                      DataErrors.shown(feature.values()),
+                      feature.name())
+              : noNumber(words.get(0));
+      problems.add(
+          at(
+              Severity.REFUSED,
+              unknownCells.values().iterator().next(),
+              "%s has \"%s\" (rows: %s), which is %s"
+                  .formatted(here.name(), String.join("\", \"", words), unknown, remedy)));
+    }
+    if (outside > 0 && !isMisread()) {
+      problems.add(
+          at(
+              Severity.WARNING,
+              firstOutside,
+              "%s is %s, and %s of its %s numbers are outside of the job's %s: %s"
+                  .formatted(
+                      here.name(),
+                      table.texts(column).apply(firstOutside),
+                      outside,
+                      numbers,
+                      feature.range() == null ? "mean ± 4 deviations" : "range " + feature.range(),
+                      hasOtherUnit()
+                          ? "is it in another unit? Then state data.columns."
+                              + feature.name()
+                              + ".factor in the site's file"
+                          : "they are used as they are")));
+    }
+    if (dropped > 0 && withDropped) {
+      problems.add(
+          new DataProblem(
+              Severity.WARNING,
+              table.source().path(),
+              null,
+              "rows with a missing value in %s are left out: %s%s"
+                  .formatted(
+                      here.name(),
+                      dropped,
+                      isLabel
+                          ? ""
+                          : ". To keep them, the job states the key gap for " + feature.name())));
+    }
+  }
+
+  /** Why a cell is no number, and what to do. */
+  private String noNumber(String word) {
+    Numeral numeral = Numeral.of(word);
+    String key = "data.columns." + feature.name();
+    if (here.dates() != null) {
+      return "no date in the order %s with a year of four digits: mend the rows, or change %s.dates"
+          .formatted(here.dates(), key);
+    }
+    if (numeral.isAmbiguous()) {
+      return "ambiguous. " + word + " " + NumberStyles.ambiguity(word, feature.name());
+    }
+    if (Float.isNaN(numeral.in(NumberStyle.POINT)) != Float.isNaN(numeral.in(NumberStyle.COMMA))) {
+      return "no number in a column with a %s: mend the decimal and thousands separators, or state %s.decimal-comma"
+          .formatted(table.decisions().numberFormat(column), key);
+    }
+    if (Stream.of(DateOrder.values())
+        .anyMatch(order -> !Float.isNaN(DateCells.days(order, word)))) {
+      return "a date: to read it as days since 1970-01-01, state %s.dates in the site's file (day-first, month-first or year-first)"
+          .formatted(key);
+    }
+    if (word.matches("[<>\u2264\u2265].*[0-9]")) {
+      return "a detection limit: give it a number by %s.values in the site's file".formatted(key);
+    }
+    return "no number: mend the rows, or list what means a missing value as %s.gaps in the site's file"
+            .formatted(key)
+        + (unknown == 1 && unknownCells.containsValue(0)
+            ? ". A row of units below the header must be removed"
+            : "");
+  }
+
+  /** Its entry of {@code data.columns} with what would mend it; capitals are to be filled in. */
+  String proposal(List<String> unread) {
+    String name = column < 0 ? like(here.name(), unread).orElse("COLUMN") : here.name();
+    Map<String, String> values = new TreeMap<>(here.values());
+    List<String> gaps = new ArrayList<>(here.gaps());
+    for (String word : unknown == 0 ? List.<String>of() : unknownWords()) {
+      if (feature.categorical()) {
+        values.put(word, like(word, feature.values()).orElse("VALUE"));
+      } else if (!word.matches(".*[0-9].*")) {
+        gaps.add(word);
+      }
+    }
+    StringJoiner keys =
+        new StringJoiner(", ", Word.yaml(feature.name()) + ": {", "}")
+            .add("name: " + Word.yaml(name));
+    if (hasOtherUnit() || here.factor() != 1) {
+      keys.add("factor: " + (hasOtherUnit() ? "FACTOR" : Word.of(here.factor())));
+    }
+    if (here.decimalComma() != null) {
+      keys.add("decimal-comma: " + here.decimalComma());
+    }
+    if (here.dates() != null) {
+      keys.add("dates: " + here.dates());
+    }
+    if (here.offset() != 0) {
+      keys.add("offset: " + Word.of(here.offset()));
+    }
+    if (!values.isEmpty()) {
+      keys.add(
+          values.keySet().stream()
+              .map(own -> Word.yaml(own) + ": " + Word.yaml(values.get(own)))
+              .collect(Collectors.joining(", ", "values: {", "}")));
+    }
+    if (!gaps.isEmpty()) {
+      keys.add("gaps: " + gaps.stream().map(Word::yaml).toList());
+    }
+    return keys.toString();
+  }
+
+  /** A known name with a typing error, or the only one that begins the same. */
+  private static Optional<String> like(String word, List<String> known) {
+    List<String> begun =
+        known.stream()
+            .filter(
+                name ->
+                    !name.isEmpty()
+                        && name.regionMatches(
+                            true, 0, word, 0, Math.min(name.length(), word.length())))
+            .toList();
+    if (word.matches("[-0-9.,]*")) {
+      return Optional.empty(); // a code that is nearly another one means something else
+    }
+    return begun.size() == 1
+        ? Optional.of(begun.get(0))
+        : ClosestName.of(word, known).filter(name -> word.length() > 3);
+  }
+
+  private DataProblem at(Severity severity, int row, String message) {
+    return new DataProblem(severity, table.file(row).toString(), table.line(row), message);
+  }
+}
