@@ -12,6 +12,8 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -177,9 +179,28 @@ class ModuleRulesTest {
     SlicesRuleDefinition.slices().matching(ROOT + "(*)..").should().beFreeOfCycles().check(classes);
   }
 
+  /** A package and its own {@code internal} tree may know each other, so they count as one. */
   @Test
   void packagesHaveNoCycles() {
-    SlicesRuleDefinition.slices().matching(ROOT + "(**)").should().beFreeOfCycles().check(classes);
+    SliceAssignment withTheirRooms =
+        new SliceAssignment() {
+          @Override
+          public SliceIdentifier getIdentifierOf(JavaClass type) {
+            return type.getName().startsWith(ROOT)
+                ? SliceIdentifier.of(type.getPackageName().replaceFirst("\\.internal\\..*", ""))
+                : SliceIdentifier.ignore();
+          }
+
+          @Override
+          public String getDescription() {
+            return "packages with their rooms";
+          }
+        };
+    SlicesRuleDefinition.slices()
+        .assignedFrom(withTheirRooms)
+        .should()
+        .beFreeOfCycles()
+        .check(classes);
   }
 
   @Test

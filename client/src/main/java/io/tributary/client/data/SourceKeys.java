@@ -47,7 +47,7 @@ final class SourceKeys {
     }
   }
 
-  /** {@link DataSource#path} as one. */
+  /** The source's path as a {@link Path}. */
   static Path location(DataSource source) {
     return Path.of(source.path());
   }
