@@ -61,8 +61,11 @@
     <before.nullaway.training>training(.(decode|engine|examples|export|finetune|hub|jobs|mapping|natives|network|pretrained|recurrent|samediff|table|tokens))?</before.nullaway.training>
     <before.nullaway.transformer>transformer(.(decode|export|network|pretrained|tokens))?</before.nullaway.transformer>
     <before.nullaway>certs|spark|${before.nullaway.cli}|${before.nullaway.client}|${before.nullaway.common}|${before.nullaway.coordinator}|${before.nullaway.examples}|${before.nullaway.lab}|${before.nullaway.simulation}|${before.nullaway.training}|${before.nullaway.transformer}</before.nullaway>
+    <!-- These classes come from the packages above and are as old. Every other class of their rooms is checked. -->
+    <moved.client.terms>client.internal.terms.(ReadyUpdate|TaskOrder|UpdateTerms)</moved.client.terms>
+    <before.nullaway.moved>${moved.client.terms}</before.nullaway.moved>
     <!-- Tests are left out, and picocli sets the fields that it knows. -->
-    <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway}).[A-Z]\w*,\S*(Test|IT) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
+    <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway}).[A-Z]\w*,io.tributary.(${before.nullaway.moved}),\S*(Test|IT) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
     <nullaway.version>0.12.10</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.42.0</errorprone.version>

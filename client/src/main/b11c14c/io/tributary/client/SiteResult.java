@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalUpdate;

@@ -1,5 +1,7 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;

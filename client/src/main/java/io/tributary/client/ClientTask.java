@@ -1,5 +1,7 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;

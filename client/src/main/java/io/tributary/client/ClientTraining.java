@@ -1,5 +1,9 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;

@@ -2,6 +2,8 @@ package io.tributary.client;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;

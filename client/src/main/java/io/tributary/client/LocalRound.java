@@ -1,5 +1,7 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskControl;

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.Digest;

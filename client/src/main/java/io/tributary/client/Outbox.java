@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;

@@ -1,6 +1,10 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
+import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;

@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.store.DurableFiles;

@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.internal.terms.Masking;
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;

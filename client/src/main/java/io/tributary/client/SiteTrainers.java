@@ -8,6 +8,7 @@ import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.process.ProcessCommand;

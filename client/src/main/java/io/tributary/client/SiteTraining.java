@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
+import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Checks;
 import io.tributary.training.backend.BackendKind;

@@ -2,6 +2,10 @@ package io.tributary.client;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.internal.terms.TrainingChoices;
+import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalUpdate;

@@ -3,6 +3,9 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;

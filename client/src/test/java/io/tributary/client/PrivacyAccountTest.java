@@ -7,6 +7,8 @@ import io.netty.buffer.Unpooled;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;

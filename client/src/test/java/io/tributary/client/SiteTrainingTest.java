@@ -3,6 +3,7 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;

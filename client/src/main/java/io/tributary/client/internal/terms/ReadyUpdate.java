@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.terms;
 
 import io.tributary.common.wire.ChunkSource;
 import io.tributary.common.wire.Digest;
@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param metrics the declared ones
  * @param context of its masks, in hexadecimal; null without masks
  */
-record ReadyUpdate(
+public record ReadyUpdate(
     TaskId task,
     Digest job,
     Digest model,
@@ -26,12 +26,12 @@ record ReadyUpdate(
     long weight,
     Map<String, Double> metrics,
     String context) {
-  ReadyUpdate {
+  public ReadyUpdate {
     metrics = Map.copyOf(metrics);
   }
 
   /** The update that a task has given. */
-  static ReadyUpdate of(TaskOrder order, ChunkSource bytes, Map<String, Double> metrics) {
+  public static ReadyUpdate of(TaskOrder order, ChunkSource bytes, Map<String, Double> metrics) {
     return new ReadyUpdate(
         order.id(),
         order.jobDigest(),
@@ -42,12 +42,12 @@ record ReadyUpdate(
         order.context());
   }
 
-  Manifest manifest() {
+  public Manifest manifest() {
     return bytes.manifest();
   }
 
   /** The same bytes for an order with the same run, round, job and model, whatever its attempt. */
-  Optional<ReadyUpdate> answering(TaskOrder order) {
+  public Optional<ReadyUpdate> answering(TaskOrder order) {
     boolean same =
         task.runId().equals(order.id().runId())
             && task.round() == order.id().round()
@@ -57,7 +57,7 @@ record ReadyUpdate(
   }
 
   /** The same bytes as the update of another task. */
-  ReadyUpdate under(TaskId other) {
+  public ReadyUpdate under(TaskId other) {
     return new ReadyUpdate(other, job, model, bytes, weight, metrics, context);
   }
 }

@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.terms;
 
+import io.tributary.client.UpdateExplanation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;
@@ -17,7 +18,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What one update of a job consists of at this site: the single source of both what {@link
+ * What one update of a job consists of at this site: the single source of both what {@code
  * ClientTraining} sends and what {@link UpdateExplanation} says, so that the two cannot differ.
  *
  * @param job as this site has chosen to do it
@@ -25,9 +26,9 @@ import java.util.stream.Collectors;
  * @param chunkBytes length of a chunk of the update
  * @param privacy the records of a private job; else null
  */
-record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms privacy) {
+public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms privacy) {
   /** The terms of a private job: it counts records. */
-  UpdateTerms(PrivateTerms privacy, WireLimits limits) {
+  public UpdateTerms(PrivateTerms privacy, WireLimits limits) {
     this(
         privacy.job(),
         new LocalPlan(
@@ -44,12 +45,12 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms pri
    * @throws io.tributary.common.config.UserErrorException if an update cannot be sent within {@code
    *     limits}
    */
-  UpdateTerms(JobSpec job, LocalPlan plan, WireLimits limits) {
+  public UpdateTerms(JobSpec job, LocalPlan plan, WireLimits limits) {
     this(job, plan, limits.chunkBytesFor(job.updateBytes() + Members.mostTrailerBytes(job)), null);
   }
 
   /** What happens to an update on the way, one line a stage, in order. */
-  List<String> transformations() {
+  public List<String> transformations() {
     List<String> stages = new ArrayList<>(job.pipeline().describe());
     if (job.update().encoding().feedsErrorBack()) {
       stages.add(
@@ -105,7 +106,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms pri
   }
 
   /** The weight that an update claims: its examples, at most the job's bound. */
-  long weight() {
+  public long weight() {
     return Math.min(plan.exampleCount(), job.update().maxWeight());
   }
 
@@ -115,7 +116,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms pri
    * @return the values that may leave, one for each trainable parameter, as they can be written
    * @throws TaskRefusedException if it must not leave, with the reason
    */
-  float[] prepare(LocalUpdate update) {
+  public float[] prepare(LocalUpdate update) {
     float[] values = bounded(update.delta(), new float[0]);
     job.update()
         .encoding()
@@ -128,7 +129,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms pri
    *
    * @param leftOver of earlier updates, or empty: as much of it is added as the job's bounds allow
    */
-  float[] bounded(float[] delta, float[] leftOver) {
+  public float[] bounded(float[] delta, float[] leftOver) {
     int expected = job.updateLayout().trainableCount();
     if (delta.length != expected) {
       throw new IllegalStateException(
@@ -169,7 +170,7 @@ record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTerms pri
   }
 
   /** Those of a trainer's metrics that the job declares and that are numbers. */
-  Map<String, Double> declared(Map<String, Double> metrics) {
+  public Map<String, Double> declared(Map<String, Double> metrics) {
     Map<String, Double> declared = new LinkedHashMap<>();
     for (String name : job.trainingMetrics()) {
       Double value = TaskJobs.newMetrics(metrics).get(name);

@@ -1,12 +1,12 @@
-package io.tributary.client;
+package io.tributary.client.internal.terms;
 
 import io.tributary.client.data.Records;
 import io.tributary.client.train.PrivateData;
 import io.tributary.common.job.JobSpec;
 
 /** A private job, with this site's records and their split. */
-record PrivateTerms(JobSpec job, PrivateData data, Records.Split split) {
-  double rate() {
+public record PrivateTerms(JobSpec job, PrivateData data, Records.Split split) {
+  public double rate() {
     return Math.min(1, (double) job.local().batchSize() / split.training().length);
   }
 }

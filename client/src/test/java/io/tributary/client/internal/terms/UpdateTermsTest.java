@@ -1,8 +1,9 @@
-package io.tributary.client;
+package io.tributary.client.internal.terms;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.TestJobs;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;

@@ -1,19 +1,20 @@
-package io.tributary.client;
+package io.tributary.client.internal.terms;
 
+import io.tributary.client.SiteTraining;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
 
 /** Applies a site's {@link SiteTraining} to a job and to the machine. */
-final class TrainingChoices {
+public final class TrainingChoices {
 
-  static final int MAX_THREADS = 256;
+  public static final int MAX_THREADS = 256;
 
   private TrainingChoices() {}
 
   /** The stated number of threads, or as many as there are cores: of its container, if in one. */
-  static int threadsOrAllCores(SiteTraining training) {
+  public static int threadsOrAllCores(SiteTraining training) {
     return training.threads() == null
         ? Math.min(
             MAX_THREADS, ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()))
@@ -25,7 +26,7 @@ final class TrainingChoices {
    *
    * @throws TaskRefusedException if the job does not leave the choice to the site, or not this one
    */
-  static JobSpec chosen(SiteTraining training, JobSpec job) {
+  public static JobSpec chosen(SiteTraining training, JobSpec job) {
     if (training.steps() == null) {
       return job;
     }
@@ -47,7 +48,7 @@ final class TrainingChoices {
   }
 
   /** Who says how many steps a task has, for people. */
-  static String stepsOrigin(SiteTraining training, JobSpec job) {
+  public static String stepsOrigin(SiteTraining training, JobSpec job) {
     SiteSteps range = job.local().siteSteps();
     if (range == null) {
       return "the job";

@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.terms;
 
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
@@ -16,7 +16,7 @@ import io.tributary.common.wire.TaskId;
  * @param oldMetrics whether the job is spelled as coordinators do that know only the old names of
  *     metrics
  */
-record TaskOrder(
+public record TaskOrder(
     TaskId id,
     Digest jobDigest,
     Manifest model,
@@ -24,7 +24,7 @@ record TaskOrder(
     Masking masking,
     String context,
     boolean oldMetrics) {
-  TaskOrder(
+  public TaskOrder(
       TaskId id,
       Digest jobDigest,
       Manifest model,
@@ -34,11 +34,11 @@ record TaskOrder(
     this(id, jobDigest, model, terms, masking, context, false);
   }
 
-  TaskOrder masked(Masking with, String within) {
+  public TaskOrder masked(Masking with, String within) {
     return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics);
   }
 
-  TaskOrder trainedOn(long examples) {
+  public TaskOrder trainedOn(long examples) {
     return new TaskOrder(
         id, jobDigest, model, terms.trainedOn(examples), masking, context, oldMetrics);
   }

@@ -1,8 +1,8 @@
-package io.tributary.client;
+package io.tributary.client.internal.terms;
 
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.Members;
 import java.util.random.RandomGenerator;
 
 /** All that the training thread needs to mask one update. */
-record Masking(Members members, MaskKey key, RandomGenerator secrets) {}
+public record Masking(Members members, MaskKey key, RandomGenerator secrets) {}
