@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.Approvals.Entry;
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;

@@ -1,5 +1,9 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.BaseCache;
+import io.tributary.client.internal.home.LocalState;
+import io.tributary.client.internal.home.ModelDownload;
+import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
@@ -121,13 +125,13 @@ interface ClientStorage {
 
   /**
    * The models from which other runs have published a masked round with this site's update, and
-   * those runs; without the runs that this order {@link SumTerms#mayFollow}.
+   * those runs; without the runs that this order {@code SumTerms.mayFollow}.
    */
   default Map<Digest, String> maskedBases(TaskOrder order) throws IOException {
     return Map.of();
   }
 
-  /** Keeps the {@link SumTerms} of a masked order. */
+  /** Keeps the {@code SumTerms} of a masked order. */
   default void keepSumTerms(TaskOrder order) throws IOException {}
 
   /** Holds a task of an analysis to its {@link FrozenRows}. */

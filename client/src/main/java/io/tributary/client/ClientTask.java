@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalEvaluation;

@@ -1,5 +1,7 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.ModelDownload;
+import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;

@@ -1,5 +1,8 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.Outbox;
+import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;

@@ -2,6 +2,13 @@ package io.tributary.client;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.client.internal.home.BaseCache;
+import io.tributary.client.internal.home.LocalState;
+import io.tributary.client.internal.home.ModelCache;
+import io.tributary.client.internal.home.ModelDownload;
+import io.tributary.client.internal.home.Outbox;
+import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalTrainer;

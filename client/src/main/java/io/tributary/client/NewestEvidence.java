@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.receipts.LogFile;
 import io.tributary.common.receipts.StatementException;

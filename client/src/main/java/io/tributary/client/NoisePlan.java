@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.SpendFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;

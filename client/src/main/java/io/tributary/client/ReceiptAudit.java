@@ -3,6 +3,7 @@ package io.tributary.client;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.algorithm.Counted;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.receipts.CertifiedVerifier;

@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.receipts.CertifiedVerifier;

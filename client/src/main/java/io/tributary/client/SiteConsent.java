@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.LogChain;
 import io.tributary.common.receipts.LogEntry;

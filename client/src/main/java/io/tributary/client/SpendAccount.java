@@ -6,9 +6,11 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.PrivacyAccount.Entry;
 import io.tributary.client.PrivacyAccount.Statement;
-import io.tributary.client.SpendFile.Line;
-import io.tributary.client.SpendFile.Plan;
 import io.tributary.client.data.Records;
+import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.home.SpendFile.Line;
+import io.tributary.client.internal.home.SpendFile.Plan;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TrainingChoices;

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.receipts.LogFile;
 import java.io.IOException;

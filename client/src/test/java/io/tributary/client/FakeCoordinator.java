@@ -38,7 +38,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** A coordinator that does what a test says, over real TLS on loopback. */
-final class FakeCoordinator implements AutoCloseable {
+public final class FakeCoordinator implements AutoCloseable {
   private static final long WAIT_SECONDS = 120;
 
   private final BlockingQueue<Peer> opened = new LinkedBlockingQueue<>();
@@ -90,7 +90,7 @@ final class FakeCoordinator implements AutoCloseable {
     server.close();
   }
 
-  static TaskId train(int round, int attempt) {
+  public static TaskId train(int round, int attempt) {
     return new TaskId(TestJobs.RUN, round, attempt, TaskId.Kind.TRAIN);
   }
 

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /** Adds one thousandth to every weight, as often and as slowly as a test wants, and counts. */
-class FakeTrainer implements LocalTrainer {
+public class FakeTrainer implements LocalTrainer {
   static final float STEP = 0.001f;
 
   private final List<TrainingTask> trained = new CopyOnWriteArrayList<>();
@@ -34,7 +34,7 @@ class FakeTrainer implements LocalTrainer {
     return this;
   }
 
-  FakeTrainer changing(UnaryOperator<float[]> deltas) {
+  public FakeTrainer changing(UnaryOperator<float[]> deltas) {
     change = deltas;
     return this;
   }
@@ -55,7 +55,7 @@ class FakeTrainer implements LocalTrainer {
     return this;
   }
 
-  List<TrainingTask> trained() {
+  public List<TrainingTask> trained() {
     return trained;
   }
 

@@ -3,6 +3,7 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Files;

@@ -44,7 +44,7 @@ public final class LogCapture extends AppenderBase<ILoggingEvent> implements Aut
   }
 
   /** Lines that came with a stack trace. */
-  List<String> linesWithTrace() {
+  public List<String> linesWithTrace() {
     return events.stream()
         .filter(event -> event.getThrowableProxy() != null)
         .map(ILoggingEvent::getFormattedMessage)

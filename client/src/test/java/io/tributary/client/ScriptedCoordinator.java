@@ -35,15 +35,15 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
 /** A coordinator that keeps its promises, in memory, unless a test makes it break one. */
-final class ScriptedCoordinator {
+public final class ScriptedCoordinator {
   private static final int MAX_ENTRIES_PER_ANSWER = 64;
 
   /** What it knows of one update. */
-  static final class Upload {
+  public static final class Upload {
     final Manifest manifest;
     final UploadOffer offer;
     final TreeMap<Integer, byte[]> chunks = new TreeMap<>();
-    SignedStatement receipt;
+    public SignedStatement receipt;
     int commits;
 
     Upload(UploadOffer offer, Manifest manifest) {
@@ -51,36 +51,36 @@ final class ScriptedCoordinator {
       this.manifest = manifest;
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
       ByteArrayOutputStream all = new ByteArrayOutputStream();
       chunks.values().forEach(all::writeBytes);
       return all.toByteArray();
     }
   }
 
-  final Map<TaskId, Upload> uploads = new HashMap<>();
-  final List<Envelope> received = new ArrayList<>();
-  final List<SignedStatement> log = new ArrayList<>();
-  final ReceiptSigner notary;
+  public final Map<TaskId, Upload> uploads = new HashMap<>();
+  public final List<Envelope> received = new ArrayList<>();
+  public final List<SignedStatement> log = new ArrayList<>();
+  public final ReceiptSigner notary;
 
   /** What is made of a receipt before it is sent; for forgers. */
   UnaryOperator<TaskOutcome.Builder> forge = outcome -> outcome;
 
   /** Whether it answers upload offers. */
-  boolean answersOffers = true;
+  public boolean answersOffers = true;
 
   /** Whether a site that connects is told of the newest entry: not of a run that is over. */
-  boolean announcesLog = true;
+  public boolean announcesLog = true;
 
   /** Whether it answers a question for receipts: an older build does not. */
-  boolean givesReceiptsAgain = true;
+  public boolean givesReceiptsAgain = true;
 
   /** Whether the outcome of a commit gets lost with the connection. */
-  boolean losesOutcome;
+  public boolean losesOutcome;
 
   long chunkBytesReceived;
   long chunkBytesAgain;
-  int connections;
+  public int connections;
 
   private final WireLimits limits;
   private final Executor network;
@@ -97,7 +97,7 @@ final class ScriptedCoordinator {
 
   // ---- what a test makes it do ----
 
-  void offer(TaskId id, JobSpec job, byte[] model) {
+  public void offer(TaskId id, JobSpec job, byte[] model) {
     models.put(id, model);
     open =
         TaskOffer.newBuilder()
@@ -114,7 +114,7 @@ final class ScriptedCoordinator {
     open = null;
   }
 
-  void farewell(String run) {
+  public void farewell(String run) {
     send(Envelope.newBuilder().setFarewell(Farewell.newBuilder().setRunId(run).setCompleted(true)));
   }
 
@@ -129,34 +129,34 @@ final class ScriptedCoordinator {
     }
   }
 
-  void siteIsGone() {
+  public void siteIsGone() {
     if (site != null) {
       site.abandon();
       site = null;
     }
   }
 
-  void publish(LogEntry entry) {
+  public void publish(LogEntry entry) {
     log.add(notary.sign(entry));
     sendEntries(TestJobs.RUN, log.size() - 1, log.size());
   }
 
-  void sendEntries(String run, int from, int to) {
+  public void sendEntries(String run, int from, int to) {
     send(
         Envelope.newBuilder()
             .setLogEntries(
                 LogEntries.newBuilder().setRunId(run).addAllEntries(log.subList(from, to))));
   }
 
-  Digest headHash() {
+  public Digest headHash() {
     return StatementBodies.hash(log.get(log.size() - 1));
   }
 
-  long times(Envelope.MessageCase kind) {
+  public long times(Envelope.MessageCase kind) {
     return received.stream().filter(message -> message.getMessageCase() == kind).count();
   }
 
-  boolean isConnected() {
+  public boolean isConnected() {
     return site != null;
   }
 
@@ -293,7 +293,7 @@ final class ScriptedCoordinator {
                         .setReceipt(upload.receipt))));
   }
 
-  void outcome(TaskId id, OutcomeCode code) {
+  public void outcome(TaskId id, OutcomeCode code) {
     send(
         Envelope.newBuilder()
             .setTaskOutcome(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.Unpooled;
+import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;

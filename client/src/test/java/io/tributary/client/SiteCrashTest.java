@@ -2,6 +2,8 @@ package io.tributary.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.internal.home.Outbox;
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.TaskId;

@@ -3,6 +3,7 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
  * One {@link ClientCore} and one {@link ScriptedCoordinator} without threads, sockets or real time:
  * everything happens in {@link #run}, in one order. A killed site is started again on its home.
  */
-final class SiteWorld {
-  static final SiteName SITE = new SiteName("north");
+public final class SiteWorld {
+  public static final SiteName SITE = new SiteName("north");
 
   private static final int MAX_STEPS = 200_000;
 
@@ -41,10 +41,10 @@ final class SiteWorld {
   }
 
   final VirtualTime time = new VirtualTime();
-  final Clock clock = time.clock();
-  final FakeTrainer trainer = new FakeTrainer();
+  public final Clock clock = time.clock();
+  public final FakeTrainer trainer = new FakeTrainer();
   final List<CrashMoment> reached = new ArrayList<>();
-  final ScriptedCoordinator coordinator;
+  public final ScriptedCoordinator coordinator;
 
   private final Path home;
   private final WireLimits limits;
@@ -55,7 +55,7 @@ final class SiteWorld {
   private boolean untilDone;
   private int starts;
 
-  SiteWorld(Path directory) {
+  public SiteWorld(Path directory) {
     this(directory, TestJobs.LIMITS);
   }
 
@@ -66,33 +66,33 @@ final class SiteWorld {
     this.coordinator = new ScriptedCoordinator(federation.notary(), limits, network::add);
   }
 
-  Path home() {
+  public Path home() {
     return home;
   }
 
-  int starts() {
+  public int starts() {
     return starts;
   }
 
-  ClientCore core() {
+  public ClientCore core() {
     return site.core;
   }
 
-  CertifiedVerifier verifier() {
+  public CertifiedVerifier verifier() {
     return new CertifiedVerifier(federation.root());
   }
 
-  void untilDone() {
+  public void untilDone() {
     untilDone = true;
   }
 
   /** The next time this moment comes, the site dies. */
-  void killAt(CrashMoment moment) {
+  public void killAt(CrashMoment moment) {
     fatal = Optional.of(moment);
   }
 
   /** Starts the site; one that runs already is killed. */
-  void start() {
+  public void start() {
     if (site != null) {
       coordinator.siteIsGone();
     }
@@ -102,7 +102,7 @@ final class SiteWorld {
   }
 
   /** Goes on until the condition holds. */
-  void run(BooleanSupplier until) {
+  public void run(BooleanSupplier until) {
     for (int step = 0; !until.getAsBoolean(); step++) {
       assertThat(step).as("steps without an end; last moments %s", reached).isLessThan(MAX_STEPS);
       try {
@@ -114,7 +114,7 @@ final class SiteWorld {
   }
 
   /** Goes on until nothing is left but waiting. */
-  void settle() {
+  public void settle() {
     while (site.hasWork() || !network.isEmpty()) {
       try {
         step();

@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Optional;
 
 /** What a coordinator of tests has to sign. */
-final class Statements {
-  static final String PSEUDONYM = "0123456789abcdef0123456789abcdef";
+public final class Statements {
+  public static final String PSEUDONYM = "0123456789abcdef0123456789abcdef";
 
   private Statements() {}
 
-  static Digest digest(String text) {
+  public static Digest digest(String text) {
     return Digest.sha256(text.getBytes(StandardCharsets.UTF_8));
   }
 
@@ -32,7 +32,7 @@ final class Statements {
         offer.getWeight());
   }
 
-  static Receipt receipt(TaskId task, String site, Digest update, long weight) {
+  public static Receipt receipt(TaskId task, String site, Digest update, long weight) {
     return new Receipt(
         task,
         new SiteName(site),
@@ -44,7 +44,7 @@ final class Statements {
   }
 
   /** Entry 0 of the tests' run. */
-  static LogEntry first() {
+  public static LogEntry first() {
     return new LogEntry(
         TestJobs.RUN,
         0,
@@ -60,7 +60,7 @@ final class Statements {
   }
 
   /** A round that folded these updates. */
-  static LogEntry round(int sequence, Digest previous, LogEntry.Folded... folded) {
+  public static LogEntry round(int sequence, Digest previous, LogEntry.Folded... folded) {
     return new LogEntry(
         TestJobs.RUN,
         sequence,

@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.wire.ChunkSet;
@@ -9,7 +9,7 @@ import java.io.IOException;
  * back a coordinator that sends faster than this client writes, while the agent's thread may give
  * the task up at any instant.
  */
-interface ModelDownload extends AutoCloseable {
+public interface ModelDownload extends AutoCloseable {
   /**
    * Takes a chunk in; one that comes after {@link #close} is dropped.
    *

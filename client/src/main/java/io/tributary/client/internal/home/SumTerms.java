@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.common.config.BoundedFile;
@@ -26,10 +26,10 @@ import java.util.Optional;
  * @param training digest of what decides an update, beside the data and the model
  * @param sites all that are in every sum of the run; null if a sum may have other ones
  */
-record SumTerms(String label, String training, List<String> sites) {
+public record SumTerms(String label, String training, List<String> sites) {
   private static final int MAX_BYTES = 4 << 10;
 
-  static SumTerms of(TaskOrder order) {
+  public static SumTerms of(TaskOrder order) {
     return of(
         order.terms().job(), order.masking() == null ? null : order.masking().members().names());
   }
@@ -55,13 +55,13 @@ record SumTerms(String label, String training, List<String> sites) {
    * Whether the difference of the two runs' sums singles out no site. The very same training is no
    * use but on changed data, and would show that change.
    */
-  boolean mayFollow(SumTerms earlier) {
+  public boolean mayFollow(SumTerms earlier) {
     return (label != null && earlier.label != null && !label.equals(earlier.label))
         || (sites != null && sites.equals(earlier.sites) && !training.equals(earlier.training));
   }
 
   /** Writes them once, before the run's first update leaves. */
-  void keep(Path file) throws IOException {
+  public void keep(Path file) throws IOException {
     if (Files.notExists(file)) {
       DurableFiles.createOwnerOnlyDirectories(file.getParent());
       SiteHome.requireRoom(file.getParent(), "terms", "*");
@@ -70,7 +70,7 @@ record SumTerms(String label, String training, List<String> sites) {
   }
 
   /** Empty if they are missing or damaged: then every run from that model counts as a repeat. */
-  static Optional<SumTerms> read(Path file) {
+  public static Optional<SumTerms> read(Path file) {
     try {
       return Optional.of(
           ConfigReader.readJson(

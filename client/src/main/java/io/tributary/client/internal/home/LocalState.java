@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.job.JobSpec;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * crash can part the state from what was folded, and a round that is trained again starts from the
  * same state. Of a {@code late} file only the whole update counts, as what is left over.
  */
-final class LocalState {
+public final class LocalState {
   private static final Logger LOG = LoggerFactory.getLogger(LocalState.class);
   private static final String NEXT = ".next";
   private static final String LATE = ".late";
@@ -47,7 +47,7 @@ final class LocalState {
    * @param leftOver of the encoding
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Vectors(float[] own, float[] leftOver) {}
+  public record Vectors(float[] own, float[] leftOver) {}
 
   private final Path directory;
   private final IntPredicate hasReceipt;
@@ -59,14 +59,14 @@ final class LocalState {
    * @param hasReceipt is given a round
    * @param seeksLostFiles asks that of every round since the newest file: too dear for a simulation
    */
-  LocalState(Path directory, IntPredicate hasReceipt, boolean seeksLostFiles) {
+  public LocalState(Path directory, IntPredicate hasReceipt, boolean seeksLostFiles) {
     this.seeksLostFiles = seeksLostFiles;
     this.directory = directory;
     this.hasReceipt = hasReceipt;
   }
 
   /** The state after the rounds before this one. */
-  synchronized Vectors before(int round, JobSpec job) throws IOException {
+  public synchronized Vectors before(int round, JobSpec job) throws IOException {
     int counted = newest(NEXT, round, hasReceipt);
     if (seeksLostFiles) {
       requireNoneLost(counted, round);
@@ -99,7 +99,7 @@ final class LocalState {
    *
    * @param whole the update before it was rounded; empty without error feedback
    */
-  synchronized void keep(int round, Vectors after, float[] whole) throws IOException {
+  public synchronized void keep(int round, Vectors after, float[] whole) throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     int counted = newest(NEXT, round, hasReceipt);
     int unsure = newest(NEXT, round, any -> true); // its receipt may still be fetched
@@ -125,14 +125,14 @@ final class LocalState {
   }
 
   /** The update of that round was late or withdrawn. */
-  synchronized void takeBack(int round) throws IOException {
+  public synchronized void takeBack(int round) throws IOException {
     if (Files.exists(directory.resolve(round + NEXT)) && !hasReceipt.test(round)) {
       DurableFiles.publish(directory.resolve(round + NEXT), directory.resolve(round + LATE));
     }
   }
 
   /** The model of that round as this site uses it; empty if that is the common one. */
-  Optional<float[]> ownModel(int round, JobSpec job, float[] weights) throws IOException {
+  public Optional<float[]> ownModel(int round, JobSpec job, float[] weights) throws IOException {
     return job.hasOwnModels()
         ? Optional.ofNullable(before(round + 1, job).own())
             .map(own -> job.ownLayout().withTrainableValues(weights, own))
@@ -140,7 +140,7 @@ final class LocalState {
   }
 
   /** The job is over. */
-  synchronized void delete() throws IOException {
+  public synchronized void delete() throws IOException {
     for (String name : names()) {
       Files.delete(directory.resolve(name));
     }

@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import static io.tributary.common.config.UserErrorException.refused;
 
@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a site has given away, on its disk. {@link SpendAccount} decides, and guards it.
+ * What a site has given away, on its disk. {@code SpendAccount} decides, and guards it.
  *
  * <pre>
  * privacy/spend      a line of canonical JSON for each release, each with the SHA-256 of the one before
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * privacy/lost/RUN   what the coordinator has shown of a run, and the lines lack: {@link Lost}
  * </pre>
  */
-final class SpendFile {
+public final class SpendFile {
   private static final Logger LOG = LoggerFactory.getLogger(SpendFile.class);
 
   /** About 250,000 releases. */
@@ -51,7 +51,7 @@ final class SpendFile {
   private static final String NOTHING = "0".repeat(64);
 
   /** One release; each kind has its own fields: docs/reference/privacy.md. */
-  record Line(
+  public record Line(
       String kind,
       String run,
       String at,
@@ -66,9 +66,9 @@ final class SpendFile {
       Long sum,
       Integer rounds,
       Double judgeSigma) {
-    static final String TRAIN = "train";
-    static final String JUDGE = "judge";
-    static final String MISSING = "missing";
+    public static final String TRAIN = "train";
+    public static final String JUDGE = "judge";
+    public static final String MISSING = "missing";
 
     private Line written(Instant time, String before) {
       return new Line(
@@ -88,7 +88,7 @@ final class SpendFile {
           judgeSigma);
     }
 
-    static Line train(TaskId task, double sigma, double rate, int steps, Digest update) {
+    public static Line train(TaskId task, double sigma, double rate, int steps, Digest update) {
       return new Line(
           TRAIN,
           task.runId(),
@@ -106,7 +106,7 @@ final class SpendFile {
           null);
     }
 
-    static Line judge(TaskId task, double sigma, Digest model, int records, long sum) {
+    public static Line judge(TaskId task, double sigma, Digest model, int records, long sum) {
       return new Line(
           JUDGE,
           task.runId(),
@@ -124,7 +124,7 @@ final class SpendFile {
           null);
     }
 
-    static Line missing(
+    public static Line missing(
         String run, int rounds, double sigma, double rate, int steps, Double judgeSigma) {
       return new Line(
           MISSING,
@@ -153,7 +153,7 @@ final class SpendFile {
    *     left
    * @param heardMillis when it last offered a task, to a day; 0 once it is over
    */
-  record Plan(
+  public record Plan(
       String job,
       int order,
       int rounds,
@@ -169,7 +169,7 @@ final class SpendFile {
    *
    * @param plan by which its rounds are charged
    */
-  record Lost(String run, int updates, int evaluations, int lastRound, Plan plan) {}
+  public record Lost(String run, int updates, int evaluations, int lastRound, Plan plan) {}
 
   private final Path directory;
   private final Path file;
@@ -178,7 +178,7 @@ final class SpendFile {
   private long lines;
   private int length;
 
-  SpendFile(Path home) {
+  public SpendFile(Path home) {
     this.directory = home.resolve("privacy");
     this.file = directory.resolve("spend");
   }
@@ -200,7 +200,7 @@ final class SpendFile {
     writeHead();
   }
 
-  static byte[] newSecret() {
+  public static byte[] newSecret() {
     byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
     return secret;
@@ -212,7 +212,7 @@ final class SpendFile {
    * @return the secret
    * @throws UserErrorException REFUSED, naming the file that is missing or damaged
    */
-  byte[] read(Consumer<Line> releases, BiConsumer<String, Plan> plans, Consumer<Lost> lost) {
+  public byte[] read(Consumer<Line> releases, BiConsumer<String, Plan> plans, Consumer<Lost> lost) {
     Path reading = directory.resolve("head");
     try { // the head first: a client at work writes it behind its line
       String head =
@@ -283,7 +283,7 @@ final class SpendFile {
   }
 
   /** Cuts a torn line off, and forces a whole one that a killed process has not. */
-  void settle() throws IOException {
+  public void settle() throws IOException {
     if (Files.size(file) > 0) {
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
         channel.truncate(length).force(true);
@@ -293,7 +293,7 @@ final class SpendFile {
   }
 
   /** Appends a line; durable on return. */
-  void append(Line line, Instant time) throws IOException {
+  public void append(Line line, Instant time) throws IOException {
     byte[] json = ConfigReader.toCanonicalJson(line.written(time, last));
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       if (channel.size() != length || length + json.length >= MAX_BYTES) {
@@ -316,11 +316,11 @@ final class SpendFile {
     }
   }
 
-  void keep(String run, Plan plan) throws IOException {
+  public void keep(String run, Plan plan) throws IOException {
     keep("runs", run, plan);
   }
 
-  void keep(Lost lost) throws IOException {
+  public void keep(Lost lost) throws IOException {
     keep("lost", lost.run(), lost);
   }
 

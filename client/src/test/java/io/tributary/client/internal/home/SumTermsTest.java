@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

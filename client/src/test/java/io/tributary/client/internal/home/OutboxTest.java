@@ -1,8 +1,12 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.FakeCoordinator;
+import io.tributary.client.LogCapture;
+import io.tributary.client.Statements;
+import io.tributary.client.TestJobs;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;

@@ -1,10 +1,12 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.Outbox.DamagedException;
-import io.tributary.client.Outbox.Descriptor;
+import io.tributary.client.Statements;
+import io.tributary.client.TestJobs;
+import io.tributary.client.internal.home.Outbox.DamagedException;
+import io.tributary.client.internal.home.Outbox.Descriptor;
 import io.tributary.common.wire.Digest;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

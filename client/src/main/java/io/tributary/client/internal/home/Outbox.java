@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.client.internal.terms.ReadyUpdate;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p>Holds at most one update; its bounds are those of the wire. Written by the task executor, read
  * and erased on the agent's thread.
  */
-final class Outbox {
+public final class Outbox {
   private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
 
   private static final int SEAL_BYTES = 2 * Digest.BYTES + 1; // hexadecimal digits, end of line
@@ -61,11 +61,11 @@ final class Outbox {
   private boolean damaged; // likewise
 
   /** Writes the line of a private update. */
-  interface Charge {
+  public interface Charge {
     void charge(ReadyUpdate update) throws IOException;
   }
 
-  Outbox(Path directory, WireLimits limits) {
+  public Outbox(Path directory, WireLimits limits) {
     this.directory = directory;
     this.update = directory.resolve("update");
     this.entry = directory.resolve("entry");
@@ -79,12 +79,12 @@ final class Outbox {
    * @throws UserErrorException of kind FAILED when the disk does not say what it holds: then
    *     nothing is deleted
    */
-  synchronized Optional<ReadyUpdate> restore() {
+  public synchronized Optional<ReadyUpdate> restore() {
     return restore(any -> true);
   }
 
   /** The same where an update counts only if it was charged. */
-  synchronized Optional<ReadyUpdate> restore(Predicate<ReadyUpdate> charged) {
+  public synchronized Optional<ReadyUpdate> restore(Predicate<ReadyUpdate> charged) {
     try {
       SiteHome.deleteUnfinished(directory);
       held = null;
@@ -119,7 +119,7 @@ final class Outbox {
   }
 
   /** Whether {@link #restore} has dropped an update that an earlier process may have sent. */
-  synchronized boolean wasDamaged() {
+  public synchronized boolean wasDamaged() {
     return damaged;
   }
 
@@ -158,7 +158,7 @@ final class Outbox {
    *
    * @throws IOException if it cannot be written; then the outbox is empty
    */
-  synchronized ReadyUpdate put(
+  public synchronized ReadyUpdate put(
       TaskOrder order, DurableFiles.Content content, Map<String, Double> metrics)
       throws IOException {
     if (held != null) {
@@ -183,7 +183,7 @@ final class Outbox {
   /**
    * Takes a private update in. After a failure, {@link #restore} finds out whether it was charged.
    */
-  synchronized ReadyUpdate put(TaskOrder order, DurableFiles.Content content, Charge charge)
+  public synchronized ReadyUpdate put(TaskOrder order, DurableFiles.Content content, Charge charge)
       throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     delete();
@@ -212,7 +212,7 @@ final class Outbox {
   }
 
   /** The bytes of an update or a model are not those that were written. */
-  static final class ChangedException extends IOException {
+  public static final class ChangedException extends IOException {
     private static final long serialVersionUID = 1L;
 
     ChangedException(Path file) {
@@ -221,7 +221,7 @@ final class Outbox {
   }
 
   /** The private update that answers an order, under the order's attempt from now on. */
-  synchronized Optional<ReadyUpdate> again(TaskOrder order, Predicate<ReadyUpdate> charged)
+  public synchronized Optional<ReadyUpdate> again(TaskOrder order, Predicate<ReadyUpdate> charged)
       throws IOException {
     Optional<ReadyUpdate> same =
         Files.exists(directory)
@@ -235,14 +235,14 @@ final class Outbox {
   }
 
   /** The update that is held, under another task from now on. */
-  synchronized ReadyUpdate rename(ReadyUpdate renamed) throws IOException {
+  public synchronized ReadyUpdate rename(ReadyUpdate renamed) throws IOException {
     DurableFiles.writeOwnerOnly(entry, Descriptor.of(renamed).encode());
     held = renamed;
     return renamed;
   }
 
   /** Removes a private run's outbox if its update is of an earlier round. */
-  synchronized void removeBefore(int round) throws IOException {
+  public synchronized void removeBefore(int round) throws IOException {
     if (round == Integer.MAX_VALUE || (held != null && held.task().round() < round)) {
       delete();
       Files.deleteIfExists(directory);
@@ -250,14 +250,14 @@ final class Outbox {
   }
 
   /** One line with the SHA-256 of some JSON, and then that. */
-  static byte[] sealed(byte[] json) {
+  public static byte[] sealed(byte[] json) {
     return ByteBuffer.allocate(SEAL_BYTES + json.length)
         .put((Sha256.hex(json) + "\n").getBytes(StandardCharsets.US_ASCII))
         .put(json)
         .array();
   }
 
-  static byte[] unsealed(byte[] bytes) throws DamagedException {
+  public static byte[] unsealed(byte[] bytes) throws DamagedException {
     byte[] json = Arrays.copyOfRange(bytes, Math.min(SEAL_BYTES, bytes.length), bytes.length);
     if (!Arrays.equals(sealed(json), bytes)) {
       throw new DamagedException("its descriptor does not match its checksum");
@@ -271,7 +271,7 @@ final class Outbox {
    * @throws IOException if it cannot be deleted: it is found again at the next start
    */
   @SuppressWarnings("ReferenceEquality") // the same task trained again may give an equal update
-  synchronized void erase(ReadyUpdate erased) throws IOException {
+  public synchronized void erase(ReadyUpdate erased) throws IOException {
     if (held == erased) {
       delete();
     }
@@ -293,7 +293,7 @@ final class Outbox {
   }
 
   /** An entry of the outbox is invalid; the message says why. */
-  static final class DamagedException extends Exception {
+  public static final class DamagedException extends Exception {
     private static final long serialVersionUID = 1L;
 
     DamagedException(String message) {

@@ -1,6 +1,7 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.SiteTraining;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
@@ -31,12 +32,12 @@ import java.util.random.RandomGenerator;
  *   bases/                      frozen pretrained models, by digest: see {@link BaseCache}
  *   outbox/                     the update that waits for its receipt: see {@link Outbox}
  *   outbox/RUN/                 that of a private run, until its round is over
- *   masks/RUN                   the key of a masked run: see {@link MaskFile}
+ *   masks/RUN                   the key of a masked run: see {@code MaskFile}
  *   privacy/                    what was given away: see {@link SpendFile}
- *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@link ReceiptStore}
- *   log/RUN.tlog                the transparency log of each run: see {@link SiteLog}
+ *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@code ReceiptStore}
+ *   log/RUN.tlog                the transparency log of each run: see {@code SiteLog}
  *   state/RUN/                  what a job keeps from round to round: see {@link LocalState}
- *   finished/RUN/               the model of a completed job: see {@link FinishedModels}
+ *   finished/RUN/               the model of a completed job: see {@code FinishedModels}
  *   trainers/PROGRAM/           parameters on their way to a trainer's process and back
  * </pre>
  *
@@ -45,7 +46,7 @@ import java.util.random.RandomGenerator;
  * @param receipts where receipts are kept
  * @param log where logs are kept
  */
-record SiteHome(Path models, Path outbox, Path receipts, Path log) {
+public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Most runs whose receipts, and whose logs, are kept. */
   private static final int MAX_RUNS = 10_000;
 
@@ -63,7 +64,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   private static final String OLDER_LAYOUT = "tributary-site-2\n";
 
   /** Names the directories of a home, whether they are there or not. */
-  static SiteHome at(Path home) {
+  public static SiteHome at(Path home) {
     return new SiteHome(
         home.resolve("models"),
         home.resolve("outbox"),
@@ -76,7 +77,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
    *
    * @throws UserErrorException if it has another layout or cannot be written
    */
-  static SiteHome open(Path path) {
+  public static SiteHome open(Path path) {
     SiteHome home = at(path);
     try {
       home.prepare(path);
@@ -87,32 +88,32 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   }
 
   /** Where finished models are kept; made with the first. */
-  Path finished() {
+  public Path finished() {
     return models.resolveSibling("finished");
   }
 
   /** Where base models are kept; made with the first. */
-  Path bases() {
+  public Path bases() {
     return models.resolveSibling("bases");
   }
 
   /** Where the state of a job is kept. */
-  Path state(String run) {
+  public Path state(String run) {
     return models.resolveSibling("state").resolve(run);
   }
 
   /** Where the {@link SumTerms} of a masked run are kept. */
-  Path sumTerms(String run) {
+  public Path sumTerms(String run) {
     return models.resolveSibling("sums").resolve(run + ".json");
   }
 
-  /** Where the {@link FrozenRows} of each run are kept. */
-  Path analyses() {
+  /** Where the {@code FrozenRows} of each run are kept. */
+  public Path analyses() {
     return models.resolveSibling("analyses");
   }
 
   /** Where a job's {@code scale: site} is kept. */
-  Path scaling(String run) {
+  public Path scaling(String run) {
     return models.resolveSibling("scaling").resolve(run + ".json");
   }
 
@@ -143,7 +144,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
    * @param names of what counts
    * @throws IOException if it is full: an operator must move old ones away
    */
-  static void requireRoom(Path directory, String what, String names) throws IOException {
+  public static void requireRoom(Path directory, String what, String names) throws IOException {
     int runs = count(directory, names);
     if (runs >= MAX_RUNS) {
       throw new IOException(
@@ -153,7 +154,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   }
 
   /** The files of a directory that have such a name, the one that changed last first. */
-  static List<Path> newestFirst(Path directory, String names) throws IOException {
+  public static List<Path> newestFirst(Path directory, String names) throws IOException {
     Map<Path, FileTime> changed = new LinkedHashMap<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, names)) {
       for (Path file : files) {
@@ -166,7 +167,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   }
 
   /** How many files of a directory have such a name. */
-  static int count(Path directory, String names) throws IOException {
+  public static int count(Path directory, String names) throws IOException {
     int files = 0;
     try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, names)) {
       for (Path ignored : all) {
@@ -180,7 +181,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
    * Returns 16 random bytes that tell this home from every other, also from one whose site has the
    * same certificate. Made once; a home from before there were any gets them now.
    */
-  static ByteString id(Path home, RandomGenerator random) {
+  public static ByteString id(Path home, RandomGenerator random) {
     Path file = home.resolve("id");
     try {
       if (!Files.exists(file) || Files.size(file) != Caller.HOME_ID_BYTES) {
@@ -207,7 +208,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
    * @param home made already or not
    * @throws UserErrorException if the site's file states another number than the home was made with
    */
-  static int threads(Path home, SiteTraining training) {
+  public static int threads(Path home, SiteTraining training) {
     int kept;
     if (Files.exists(home.resolve(THREADS))) {
       kept = readThreads(home.resolve(THREADS));
@@ -228,7 +229,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   }
 
   /** Keeps the number in a home that the caller holds and that is only now being made. */
-  static void keepThreads(Path home, int threads) {
+  public static void keepThreads(Path home, int threads) {
     Path file = home.resolve(THREADS);
     if (!Files.exists(file) && !Files.exists(home.resolve(LAYOUT))) {
       try {
@@ -260,7 +261,7 @@ record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   }
 
   /** Whether a home has yet to get its spend file; from then on, one that is missing is lost. */
-  static boolean lacksAccount(Path home) {
+  public static boolean lacksAccount(Path home) {
     boolean usedWithoutLayout =
         Files.notExists(home.resolve(LAYOUT)) && Files.exists(at(home).receipts());
     return isNewOrOlder(home) && !usedWithoutLayout && new SpendFile(home).isUnmade();

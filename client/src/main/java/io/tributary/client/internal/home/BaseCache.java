@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.model.BaseFiles;
@@ -15,18 +15,18 @@ import java.nio.file.Path;
  * its digest, {@code DIGEST.part} before. A cut transfer goes on, and a damaged file lacks only its
  * damaged chunks.
  */
-final class BaseCache {
+public final class BaseCache {
   /** Beyond so many the oldest is deleted; a finished model keeps its own link to it. */
   static final int MAX_BASES = 4;
 
   private final Path directory;
 
-  BaseCache(Path directory) {
+  public BaseCache(Path directory) {
     this.directory = directory;
   }
 
   /** Whether a base model is here and undamaged; this process's engines find it from then on. */
-  boolean has(BaseModel base) {
+  public boolean has(BaseModel base) {
     boolean here = BaseFiles.holds(base.in(directory), base);
     if (here) {
       BaseFiles.offer(base.in(directory));
@@ -41,7 +41,8 @@ final class BaseCache {
   /**
    * Starts to receive one, or goes on; {@code whole} is called when chunks have made it complete.
    */
-  ModelDownload receive(BaseModel base, Manifest manifest, Runnable whole) throws IOException {
+  public ModelDownload receive(BaseModel base, Manifest manifest, Runnable whole)
+      throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     DurableFiles.syncDirectory(directory.toAbsolutePath().getParent());
     if (Files.exists(base.in(directory))) {
@@ -64,7 +65,7 @@ final class BaseCache {
    * Keeps what has arrived, if it is what the job names: the manifest was only the coordinator's
    * word.
    */
-  void keep(BaseModel base) throws IOException {
+  public void keep(BaseModel base) throws IOException {
     if (!BaseFiles.publish(part(base), base)) {
       Files.deleteIfExists(part(base));
       throw new TaskRefusedException(

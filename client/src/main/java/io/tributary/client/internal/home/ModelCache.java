@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -27,15 +27,15 @@ import java.util.Optional;
  * and a spoilt one is repaired. At most {@link #MAX_MODELS} are kept: the one in use and the one
  * before.
  */
-final class ModelCache {
-  static final int MAX_MODELS = 2;
+public final class ModelCache {
+  public static final int MAX_MODELS = 2;
 
   private static final String SUFFIX = ".model";
 
   private final Path directory;
   private final Clock clock;
 
-  ModelCache(Path directory, Clock clock) {
+  public ModelCache(Path directory, Clock clock) {
     this.directory = directory;
     this.clock = clock;
   }
@@ -45,7 +45,8 @@ final class ModelCache {
    *
    * @param whole called when chunks have made it complete; not if it was so before
    */
-  ModelDownload receive(Manifest model, boolean likeTheLast, Runnable whole) throws IOException {
+  public ModelDownload receive(Manifest model, boolean likeTheLast, Runnable whole)
+      throws IOException {
     return new Download(open(model, likeTheLast), whole);
   }
 
@@ -74,7 +75,7 @@ final class ModelCache {
   }
 
   /** The file in a cache's directory that begins with weights of this length and SHA-256. */
-  static Optional<Path> find(Path directory, String digest, long bytes) throws IOException {
+  public static Optional<Path> find(Path directory, String digest, long bytes) throws IOException {
     float[] piece = new float[FloatFile.PIECE_VALUES];
     long values = bytes / Float.BYTES;
     for (Path file : SiteHome.newestFirst(directory, "*" + SUFFIX)) {

@@ -1,7 +1,10 @@
-package io.tributary.client;
+package io.tributary.client.internal.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.FakeCoordinator;
+import io.tributary.client.SiteWorld;
+import io.tributary.client.TestJobs;
 import io.tributary.common.algorithm.TopKEncoding;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.job.JobSpec;
