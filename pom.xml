@@ -64,7 +64,8 @@
     <!-- These classes come from the packages above and are as old. Every other class of their rooms is checked. -->
     <moved.client.terms>client.internal.terms.(ReadyUpdate|TaskOrder|UpdateTerms)</moved.client.terms>
     <moved.client.home>client.internal.home.(BaseCache|LocalState|ModelCache|ModelDownload|Outbox|SiteHome|SpendFile|SumTerms)</moved.client.home>
-    <before.nullaway.moved>${moved.client.terms}|${moved.client.home}</before.nullaway.moved>
+    <moved.client.log>client.internal.log.(LogFollower|NewestEvidence|ReceiptStore|SiteLog)</moved.client.log>
+    <before.nullaway.moved>${moved.client.terms}|${moved.client.home}|${moved.client.log}</before.nullaway.moved>
     <!-- Tests are left out, and picocli sets the fields that it knows. -->
     <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway}).[A-Z]\w*,io.tributary.(${before.nullaway.moved}),\S*(Test|IT) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
     <nullaway.version>0.12.10</nullaway.version>

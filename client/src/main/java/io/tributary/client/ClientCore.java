@@ -2,6 +2,7 @@ package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.random.CounterRandom;

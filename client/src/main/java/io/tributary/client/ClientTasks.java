@@ -6,6 +6,7 @@ import io.tributary.client.TaskExecutor.Ending;
 import io.tributary.client.TaskExecutor.Ticket;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
+import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
@@ -834,7 +835,7 @@ final class ClientTasks {
   /**
    * The coordinator says what became of a task.
    *
-   * @param askedFor whether {@link LogFollower} has asked for this receipt
+   * @param askedFor whether {@code LogFollower} has asked for this receipt
    */
   void outcome(TaskOutcome outcome, boolean askedFor) {
     TaskId id = TaskId.fromProto(outcome.getKey());

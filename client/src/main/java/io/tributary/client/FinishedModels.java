@@ -4,6 +4,7 @@ import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.SiteLog;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;

@@ -4,6 +4,8 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.ReceiptStore;
+import io.tributary.client.internal.log.SiteLog;
 import io.tributary.common.algorithm.Counted;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.receipts.CertifiedVerifier;

@@ -2,6 +2,7 @@ package io.tributary.client;
 
 import com.google.protobuf.ByteString;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.SiteLog;
 import io.tributary.client.internal.terms.Masking;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;

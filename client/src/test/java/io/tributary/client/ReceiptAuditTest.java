@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.client.ReceiptAudit.Finding;
 import io.tributary.client.ReceiptAudit.Verdict;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.ReceiptStore;
+import io.tributary.client.internal.log.SiteLog;
 import io.tributary.common.algorithm.Counted;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogEntry;

@@ -3,6 +3,7 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.ReceiptSigner;

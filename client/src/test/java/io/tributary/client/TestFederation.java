@@ -23,11 +23,11 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /** One authority, one coordinator and sites, with real certificates in real files. */
-final class TestFederation {
+public final class TestFederation {
   private final Path directory;
   private final X509Bundle root;
 
-  TestFederation(Path directory) {
+  public TestFederation(Path directory) {
     this.directory = directory;
     this.root =
         make(
@@ -40,12 +40,12 @@ final class TestFederation {
                     .buildSelfSigned());
   }
 
-  X509Certificate root() {
+  public X509Certificate root() {
     return root.getCertificate();
   }
 
   /** Signs receipts and log entries under this authority's root. */
-  ReceiptSigner notary() {
+  public ReceiptSigner notary() {
     X509Bundle issued =
         make(
             () ->

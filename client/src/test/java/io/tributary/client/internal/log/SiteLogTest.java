@@ -1,8 +1,12 @@
-package io.tributary.client;
+package io.tributary.client.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.LogCapture;
+import io.tributary.client.Statements;
+import io.tributary.client.TestFederation;
+import io.tributary.client.TestJobs;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogEntry;

@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.log;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.receipts.LogEntry;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * connection: a coordinator that cannot give it is not asked for ever. Confined to the agent's
  * thread.
  */
-final class LogFollower {
+public final class LogFollower {
   private static final Logger LOG = LoggerFactory.getLogger(LogFollower.class);
 
   /** Most runs whose logs are followed on one connection. */
@@ -59,13 +59,13 @@ final class LogFollower {
     private final Set<Integer> owedReceipts = new HashSet<>(); // by round
   }
 
-  LogFollower(SiteLog log, ReceiptStore receipts) {
+  public LogFollower(SiteLog log, ReceiptStore receipts) {
     this.log = log;
     this.receipts = receipts;
   }
 
   /** Asks for the entries that should tell what became of this site's newest updates. */
-  void opened(WireConnection connection) {
+  public void opened(WireConnection connection) {
     try {
       for (Map.Entry<String, Integer> newest :
           receipts.newestRounds(MAX_RUNS_WITH_RECEIPTS).entrySet()) {
@@ -84,13 +84,13 @@ final class LogFollower {
   }
 
   /** Whether an answer is still to come. */
-  boolean isOwed() {
+  public boolean isOwed() {
     return runs.values().stream()
         .anyMatch(progress -> !progress.answered || !progress.owedReceipts.isEmpty());
   }
 
   /** Whether an outcome is the first answer to a question for its receipt. */
-  boolean cameAsAsked(TaskOutcome outcome) {
+  public boolean cameAsAsked(TaskOutcome outcome) {
     Progress progress = runs.get(outcome.getKey().getRunId());
     return progress != null
         && outcome.hasReceipt()
@@ -102,7 +102,7 @@ final class LogFollower {
    *
    * @throws ProtocolException if one is not signed under the root, or not what the message says
    */
-  void received(LogEntries message, WireConnection connection) {
+  public void received(LogEntries message, WireConnection connection) {
     String run = message.getRunId();
     if (!TaskId.isRunId(run)) {
       throw new ProtocolException("log entries came of a run whose id breaks its grammar");

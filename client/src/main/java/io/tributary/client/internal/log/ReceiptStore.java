@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tributary.client.internal.home.SiteHome;
@@ -39,7 +39,7 @@ import java.util.regex.Pattern;
  * <p>Nothing here is ever overwritten or deleted, and nothing is valid because it lies here: a
  * receipt is verified to the root when it comes and whenever it is read.
  */
-final class ReceiptStore {
+public final class ReceiptStore {
   /** Most receipts kept beside that of a round. */
   static final int MAX_CONFLICTS = 8;
 
@@ -53,14 +53,14 @@ final class ReceiptStore {
   private final SiteName site;
   private final StatementVerifier verifier;
 
-  ReceiptStore(Path directory, SiteName site, StatementVerifier verifier) {
+  public ReceiptStore(Path directory, SiteName site, StatementVerifier verifier) {
     this.directory = directory;
     this.site = site;
     this.verifier = verifier;
   }
 
   /** What became of a receipt; in each case it is durable. */
-  enum Kept {
+  public enum Kept {
     /** It is the round's first. */
     NEW,
     /** The round has one that promises the same. */
@@ -77,14 +77,14 @@ final class ReceiptStore {
    * @param round as it is named
    * @param conflict whether it was kept beside another one
    */
-  record Entry(Path file, String run, int round, boolean conflict) {}
+  public record Entry(Path file, String run, int round, boolean conflict) {}
 
   /**
    * Verifies the receipt of an update.
    *
    * @throws StatementException if it does not bind the coordinator to this update, with its weight
    */
-  static Receipt check(
+  public static Receipt check(
       SignedStatement statement, ReadyUpdate update, SiteName site, StatementVerifier verifier)
       throws StatementException {
     Receipt receipt = verifier.receipt(statement);
@@ -106,7 +106,7 @@ final class ReceiptStore {
    *
    * @throws IOException if it cannot be kept; nothing that was there has changed
    */
-  Kept keep(SignedStatement statement, TaskId task) throws IOException {
+  public Kept keep(SignedStatement statement, TaskId task) throws IOException {
     byte[] bytes = statement.toByteArray();
     Path run = directory.resolve(task.runId());
     if (!Files.exists(run)) {
@@ -143,7 +143,7 @@ final class ReceiptStore {
   }
 
   /** Whether an update of that round has got a receipt. */
-  boolean has(String run, int round) {
+  public boolean has(String run, int round) {
     return Files.exists(directory.resolve(run).resolve(round + SUFFIX));
   }
 
@@ -159,7 +159,7 @@ final class ReceiptStore {
   }
 
   /** Whether the receipt of this update is kept already. */
-  boolean holdsReceiptOf(ReadyUpdate update) throws IOException {
+  public boolean holdsReceiptOf(ReadyUpdate update) throws IOException {
     Path file = directory.resolve(update.task().runId()).resolve(update.task().round() + SUFFIX);
     if (!Files.exists(file)) {
       return false;
@@ -173,7 +173,7 @@ final class ReceiptStore {
   }
 
   /** This site's name in a run's log, as any of its sound receipts says. */
-  Optional<String> pseudonym(String run) throws IOException, StatementException {
+  public Optional<String> pseudonym(String run) throws IOException, StatementException {
     List<Path> files =
         Files.exists(directory.resolve(run))
             ? SiteHome.newestFirst(directory.resolve(run), "*" + SUFFIX)
@@ -193,7 +193,7 @@ final class ReceiptStore {
   }
 
   /** The receipts of some rounds of a run, the newest first; they were verified when they came. */
-  List<Receipt> upTo(String run, int lastRound, int rounds) throws IOException {
+  public List<Receipt> upTo(String run, int lastRound, int rounds) throws IOException {
     List<Receipt> found = new ArrayList<>();
     for (int round = lastRound; round > Math.max(0, lastRound - rounds); round--) {
       Path file = directory.resolve(run).resolve(round + SUFFIX);
@@ -213,7 +213,7 @@ final class ReceiptStore {
    *
    * @param most runs
    */
-  Map<String, Integer> newestRounds(int most) throws IOException {
+  public Map<String, Integer> newestRounds(int most) throws IOException {
     List<Path> runs =
         SiteHome.newestFirst(directory, "*").stream()
             .filter(run -> TaskId.isRunId(run.getFileName().toString()) && Files.isDirectory(run))
@@ -229,7 +229,7 @@ final class ReceiptStore {
   }
 
   /** Every file of the store, by run and round. */
-  List<Entry> list() throws IOException {
+  public List<Entry> list() throws IOException {
     List<Entry> entries = new ArrayList<>();
     if (!Files.exists(directory)) {
       return entries;
@@ -265,7 +265,7 @@ final class ReceiptStore {
    *
    * @throws StatementException if it is invalid, or is another site's or round's
    */
-  Receipt read(Entry entry) throws IOException, StatementException {
+  public Receipt read(Entry entry) throws IOException, StatementException {
     Receipt receipt = verifier.receipt(statement(entry.file()));
     require("site", site, receipt.site());
     require("run", entry.run(), receipt.task().runId());

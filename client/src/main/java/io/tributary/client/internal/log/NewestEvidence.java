@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.log;
 
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.config.OneLine;
@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a site shows in its hello, so that a coordinator notices a home from a backup. */
-final class NewestEvidence {
+public final class NewestEvidence {
   private static final Logger LOG = LoggerFactory.getLogger(NewestEvidence.class);
   private static final int MOST_RUNS = 4;
 
@@ -27,7 +27,8 @@ final class NewestEvidence {
    * The last receipt and log entry of the newest runs, as far as they fit. Receipts come first:
    * they are short however many sites a round has.
    */
-  static Evidence of(ReceiptStore receipts, Path logs, StatementVerifier verifier, int mostBytes) {
+  public static Evidence of(
+      ReceiptStore receipts, Path logs, StatementVerifier verifier, int mostBytes) {
     Evidence shown = Evidence.getDefaultInstance();
     List<Evidence> parts = new ArrayList<>();
     try {

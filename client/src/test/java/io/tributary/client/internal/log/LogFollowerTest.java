@@ -1,7 +1,13 @@
-package io.tributary.client;
+package io.tributary.client.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.FakeCoordinator;
+import io.tributary.client.LogCapture;
+import io.tributary.client.SiteWorld;
+import io.tributary.client.Statements;
+import io.tributary.client.TestFederation;
+import io.tributary.client.TestJobs;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.ReceiptSigner;

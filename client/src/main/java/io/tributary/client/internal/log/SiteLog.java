@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.log;
 
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.job.JobSpec;
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the agent's thread.
  */
-final class SiteLog {
+public final class SiteLog {
   private static final Logger LOG = LoggerFactory.getLogger(SiteLog.class);
 
   /** Longest log: a million rounds of a few sites, or a thousand rounds of thousands. */
@@ -57,7 +57,7 @@ final class SiteLog {
   private final StatementVerifier verifier;
   private final Map<String, LogChain> open = new LinkedHashMap<>(MAX_OPEN, 0.75f, true);
 
-  SiteLog(Path directory, StatementVerifier verifier) {
+  public SiteLog(Path directory, StatementVerifier verifier) {
     this.directory = directory;
     this.verifier = verifier;
   }
@@ -68,10 +68,10 @@ final class SiteLog {
    * @param what this
    * @param sequence of the entry
    */
-  record Taken(Added what, int sequence) {}
+  public record Taken(Added what, int sequence) {}
 
   /** What may become of an entry. */
-  enum Added {
+  public enum Added {
     /** It is durable now. */
     NEW,
     /** It was here. */
@@ -83,22 +83,22 @@ final class SiteLog {
   }
 
   /** Where the log of a run is, whether there is one or not. */
-  static Path fileOf(Path directory, String run) {
+  public static Path fileOf(Path directory, String run) {
     return directory.resolve(run + LogFile.SUFFIX);
   }
 
   /** Where evidence against a run's log is, if there is any. */
-  static Path forksOf(Path directory, String run) {
+  public static Path forksOf(Path directory, String run) {
     return directory.resolve("forks").resolve(run);
   }
 
   /** The sequence of the first entry that is lacking. */
-  int next(String run) throws IOException {
+  public int next(String run) throws IOException {
     return chain(run).nextSequence();
   }
 
   /** Whether the coordinator has signed two histories of a run. */
-  boolean hasForked(String run) {
+  public boolean hasForked(String run) {
     return Files.exists(forks(run));
   }
 
@@ -109,7 +109,7 @@ final class SiteLog {
    * @throws StatementException if it is not signed under the root, or is of another run
    * @throws IOException if it cannot be written; it may come again
    */
-  Taken add(String run, SignedStatement statement) throws IOException, StatementException {
+  public Taken add(String run, SignedStatement statement) throws IOException, StatementException {
     // Only said so far; each way on from here verifies it, the usual one just once.
     LogEntry entry = StatementBodies.entry(statement.getBody());
     if (!entry.runId().equals(run)) {
@@ -159,7 +159,7 @@ final class SiteLog {
   }
 
   /** An entry that is here, verified again. */
-  LogEntry entry(String run, int sequence) throws IOException {
+  public LogEntry entry(String run, int sequence) throws IOException {
     try {
       return verifier.entry(statementAt(run, sequence));
     } catch (StatementException e) {
@@ -168,7 +168,7 @@ final class SiteLog {
   }
 
   /** Hands over the entries of a run that has some, in order. */
-  void read(String run, LogFile.Entries entries) throws IOException, StatementException {
+  public void read(String run, LogFile.Entries entries) throws IOException, StatementException {
     LogFile.read(fileOf(directory, run), entries);
   }
 
@@ -240,7 +240,7 @@ final class SiteLog {
 
   // ---- reading ----
 
-  LogChain chain(String run) throws IOException {
+  public LogChain chain(String run) throws IOException {
     LogChain known = open.get(run);
     if (known != null) {
       return known;
