@@ -137,7 +137,7 @@ interface ClientStorage {
   /** Keeps the {@code SumTerms} of a masked order. */
   default void keepSumTerms(TaskOrder order) throws IOException {}
 
-  /** Holds a task of an analysis to its {@link FrozenRows}. */
+  /** Holds a task of an analysis to its {@code FrozenRows}. */
   default void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {}
 
   /** What keeps the finished models; empty if none are kept. */

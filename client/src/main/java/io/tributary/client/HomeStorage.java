@@ -2,6 +2,7 @@ package io.tributary.client;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.client.internal.analysis.FrozenRows;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;

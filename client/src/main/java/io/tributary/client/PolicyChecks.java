@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.analysis.AnalysisPolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;

@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
+import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;
 import io.tributary.client.internal.home.ModelDownload;

@@ -6,6 +6,7 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.Findings;

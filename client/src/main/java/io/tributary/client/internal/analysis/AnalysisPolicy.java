@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.analysis;
 
+import io.tributary.client.SitePolicy;
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.job.JobSpec;
@@ -8,10 +9,11 @@ import io.tributary.common.model.AnalysisRules;
 import java.util.Optional;
 
 /** What a site's policy says of an analysis, whatever the rows are. */
-final class AnalysisPolicy {
+public final class AnalysisPolicy {
   private AnalysisPolicy() {}
 
-  static Optional<String> objection(SitePolicy policy, boolean givesStatistics, JobSpec job) {
+  public static Optional<String> objection(
+      SitePolicy policy, boolean givesStatistics, JobSpec job) {
     AnalysisRules rules = job.analysis();
     if (rules == null) {
       return Optional.empty();

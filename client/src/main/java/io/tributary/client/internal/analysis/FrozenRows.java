@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.analysis;
 
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.SiteHome;
@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  * @param sites how many are in each sum
  * @param names of those, where the site can know them in round 1; else null
  */
-record FrozenRows(long rows, boolean masked, int sites, List<String> names) {
+public record FrozenRows(long rows, boolean masked, int sites, List<String> names) {
   private static final int MAX_BYTES = 1 << 17;
 
   /**
@@ -33,7 +33,7 @@ record FrozenRows(long rows, boolean masked, int sites, List<String> names) {
    *
    * @param guarded the runs that may not be repeated so
    */
-  static void require(Path directory, TaskOrder order, long rows, Predicate<String> guarded)
+  public static void require(Path directory, TaskOrder order, long rows, Predicate<String> guarded)
       throws IOException {
     Path file = directory.resolve(order.id().runId());
     if (Files.exists(file)) {

@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.analysis;
 
+import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.job.JobSpec;
@@ -12,13 +13,13 @@ import java.util.concurrent.ConcurrentHashMap;
  * The analyses whose rows a site holds in memory. While it does, a change of the table does not
  * touch them.
  */
-final class OpenAnalyses {
+public final class OpenAnalyses {
   private static final int MAX_OPEN = 2;
 
   /**
    * Keeps the fingerprint of a run's rows, and refuses other rows later: see {@link FrozenRows}.
    */
-  interface RowFreezer {
+  public interface RowFreezer {
     void freeze(TaskOrder order, long fingerprint, SitePolicy policy) throws IOException;
   }
 
@@ -29,14 +30,14 @@ final class OpenAnalyses {
   private final RowFreezer freezer;
   private final Map<Key, SiteAnalysis<?>> open = new ConcurrentHashMap<>();
 
-  OpenAnalyses(LocalTrainer trainer, SitePolicy policy, RowFreezer freezer) {
+  public OpenAnalyses(LocalTrainer trainer, SitePolicy policy, RowFreezer freezer) {
     this.trainer = trainer;
     this.policy = policy;
     this.freezer = freezer;
   }
 
   /** The analysis of a task, if its rows keep to the rules and are those of its first round. */
-  SiteAnalysis<?> of(TaskOrder order) throws IOException {
+  public SiteAnalysis<?> of(TaskOrder order) throws IOException {
     Key key = new Key(order.id().runId(), order.jobDigest());
     SiteAnalysis<?> analysis = open.remove(key);
     if (analysis == null) {
@@ -53,7 +54,7 @@ final class OpenAnalyses {
   }
 
   /** Lets go of a run's rows; on any thread. */
-  void ended(String run) {
+  public void ended(String run) {
     open.keySet().removeIf(key -> key.run().equals(run));
   }
 }

@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.analysis;
 
+import io.tributary.client.SitePolicy;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
@@ -27,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One analysis on this site's rows, as they were when it was opened. */
-final class SiteAnalysis<S> {
+public final class SiteAnalysis<S> {
   /** Every task has weight 1: the number of rows is one of the sums. */
-  static final LocalPlan PLAN = new LocalPlan(1, 1, 1);
+  public static final LocalPlan PLAN = new LocalPlan(1, 1, 1);
 
   private static final Logger LOG = LoggerFactory.getLogger(SiteAnalysis.class);
 
@@ -48,7 +49,7 @@ final class SiteAnalysis<S> {
   }
 
   /** Reads the table, and logs what is wrong with it. */
-  static TableColumns read(JobSpec job, LocalTrainer trainer) {
+  public static TableColumns read(JobSpec job, LocalTrainer trainer) {
     try {
       TableColumns columns = trainer.columns(job);
       columns
@@ -62,7 +63,7 @@ final class SiteAnalysis<S> {
   }
 
   /** Throws {@link TaskRefusedException} if the table is not understood. */
-  static SiteAnalysis<?> open(JobSpec job, SitePolicy policy, TableColumns columns) {
+  public static SiteAnalysis<?> open(JobSpec job, SitePolicy policy, TableColumns columns) {
     if (columns.check().refusal() != null) {
       throw new TaskRefusedException(columns.check().refusal());
     }
@@ -74,7 +75,7 @@ final class SiteAnalysis<S> {
   }
 
   /** The answer to {@code job check}. */
-  static SiteCheck check(JobSpec job, SitePolicy policy, LocalTrainer trainer) {
+  public static SiteCheck check(JobSpec job, SitePolicy policy, LocalTrainer trainer) {
     TableColumns columns = read(job, trainer);
     SiteCheck found = columns.check();
     if (found.refusal() == null) {
@@ -83,7 +84,7 @@ final class SiteAnalysis<S> {
     return job.masksUpdates() ? Kinds.with(found, "usable-rows", null) : found;
   }
 
-  List<Verdict> verdicts() {
+  public List<Verdict> verdicts() {
     return verdicts;
   }
 
@@ -92,7 +93,7 @@ final class SiteAnalysis<S> {
   }
 
   /** Names the first rule that is broken, but not where: that could itself be a small count. */
-  Optional<String> refusal() {
+  public Optional<String> refusal() {
     return verdicts.stream()
         .filter(verdict -> !verdict.holds())
         .findFirst()
@@ -102,7 +103,7 @@ final class SiteAnalysis<S> {
                     .formatted(broken.rule()));
   }
 
-  void requireRules() {
+  public void requireRules() {
     verdicts.stream()
         .filter(verdict -> !verdict.holds())
         .forEach(broken -> LOG.warn("job={} {}", job.name(), broken.sentence()));
@@ -114,7 +115,7 @@ final class SiteAnalysis<S> {
   }
 
   /** The values that are uploaded for a round's state. */
-  synchronized long[] answer(SiteName name, int round, float[] weights) {
+  public synchronized long[] answer(SiteName name, int round, float[] weights) {
     AnalysisPlan plan = SummedValues.plan(job);
     SumWriter sums = new SumWriter(analysis.words(round));
     try {
