@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.common.analysis.Verdict;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.job.JobSpec;

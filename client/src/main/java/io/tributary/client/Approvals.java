@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

@@ -4,6 +4,8 @@ import io.netty.buffer.ByteBuf;
 import io.tributary.client.ClientTask.State;
 import io.tributary.client.TaskExecutor.Ending;
 import io.tributary.client.TaskExecutor.Ticket;
+import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.log.ReceiptStore;

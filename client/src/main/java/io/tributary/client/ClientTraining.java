@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.analysis.OpenAnalyses;
+import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.terms.PrivateTerms;

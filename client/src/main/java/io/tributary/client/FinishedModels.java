@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;

@@ -1,5 +1,7 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.access.Role;
 import io.tributary.common.config.ConfigReader;

@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.data.DataSource;
+import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.process.EngineRules;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;

@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.SiteLog;
 import io.tributary.client.internal.terms.Masking;

@@ -3,6 +3,8 @@ package io.tributary.client;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;

@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.QuietHours;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;

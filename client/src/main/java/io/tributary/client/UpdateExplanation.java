@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.internal.terms.UpdateTerms;

@@ -13,6 +13,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.Regression;

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.QuietHours;
+import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;

@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.consent;
 
+import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.AnalysisPolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
@@ -18,14 +19,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Checks a job against a {@link SitePolicy}. The coordinator may hear every objection. */
-final class PolicyChecks {
+public final class PolicyChecks {
 
-  static final String NO_STATISTICS =
+  public static final String NO_STATISTICS =
       "statistics have no noise and no masks, and epsilon does not cover them: this site gives them only with policy.statistics: true";
 
-  static final String LOSS = "held-out-loss";
+  public static final String LOSS = "held-out-loss";
 
-  static final String SCORES = "scores";
+  public static final String SCORES = "scores";
 
   private PolicyChecks() {}
 
@@ -34,7 +35,7 @@ final class PolicyChecks {
    * costly: a job cannot have more layers than {@link
    * io.tributary.common.model.TransformerConfig#MAX_LAYERS}.
    */
-  static Optional<String> objectionToModel(SitePolicy policy, JobSpec job) {
+  public static Optional<String> objectionToModel(SitePolicy policy, JobSpec job) {
     if (policy.columns() != null) {
       List<String> others =
           columnsOf(job).filter(name -> !policy.columns().contains(name)).toList();
@@ -55,7 +56,7 @@ final class PolicyChecks {
         : objectionToSum(policy, job).or(() -> objectionToTerms(policy, job));
   }
 
-  static Stream<String> columnsOf(JobSpec job) {
+  public static Stream<String> columnsOf(JobSpec job) {
     if (job.analysis() != null) {
       return job.analysis().variables().stream().map(AnalysisRules.Variable::name);
     }
@@ -125,7 +126,7 @@ final class PolicyChecks {
   }
 
   /** Of the job's {@code model} block. */
-  static String modelDigest(JobSpec job) {
+  public static String modelDigest(JobSpec job) {
     return Sha256.hex(ConfigReader.toCanonicalJson(job.model()));
   }
 
@@ -139,12 +140,12 @@ final class PolicyChecks {
                         || name.matches(Pattern.quote(entry).replace("*", "\\E.*\\Q"))));
   }
 
-  static boolean lets(SitePolicy policy, String metric) {
+  public static boolean lets(SitePolicy policy, String metric) {
     return policy.metrics() == null || policy.metrics().contains(TaskJobs.metric(metric));
   }
 
   /** Why this site's update would be hidden among too few, if so. */
-  static Optional<String> objectionToSum(SitePolicy policy, JobSpec job) {
+  public static Optional<String> objectionToSum(SitePolicy policy, JobSpec job) {
     return policy.leastSum() == null
             || job.rounds() == 0
             || (job.masksUpdates() && job.round().quorum() >= policy.leastSum())
@@ -159,7 +160,7 @@ final class PolicyChecks {
   }
 
   /** Why this site will not do so many steps in one task, if so. */
-  static Optional<String> objectionToSteps(SitePolicy policy, long steps) {
+  public static Optional<String> objectionToSteps(SitePolicy policy, long steps) {
     return steps > policy.maxStepsPerTask()
         ? Optional.of(
             "a task takes %s steps here but this site's policy.max-steps-per-task is %s"
@@ -168,12 +169,12 @@ final class PolicyChecks {
   }
 
   /** Length of the job's model blob: its flat vector as floats. */
-  static long modelBytes(JobSpec job) {
+  public static long modelBytes(JobSpec job) {
     return (long) job.modelConfig().layout().parameterCount() * Float.BYTES;
   }
 
   /** Whether exact counts may leave: as statistics, or in the answer to a check. */
-  static boolean givesStatistics(SitePolicy policy) {
+  public static boolean givesStatistics(SitePolicy policy) {
     return Objects.requireNonNullElse(
         policy.statistics(),
         policy.maxEpsilon() == null

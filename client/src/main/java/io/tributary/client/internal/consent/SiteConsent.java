@@ -1,5 +1,7 @@
-package io.tributary.client;
+package io.tributary.client.internal.consent;
 
+import io.tributary.client.SitePolicy;
+import io.tributary.client.TaskExecutor;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskCancelledException;
@@ -39,18 +41,18 @@ import org.slf4j.LoggerFactory;
  * what each job has used up. It tells the coordinator, so that no round fails for it, and holds
  * whether or not the coordinator listens. On the agent's thread, but for metered work.
  */
-final class SiteConsent {
+public final class SiteConsent {
   private static final Logger LOG = LoggerFactory.getLogger(SiteConsent.class);
 
   /** How soon a decision is noticed. */
-  static final long LOOK_MILLIS = 200;
+  public static final long LOOK_MILLIS = 200;
 
   private static final int MAX_RUNS = 64;
   private static final double HOUR_MILLIS = 3_600_000;
 
   /** Why a site takes a job's tasks now, or does not. */
-  record Answer(Verdict verdict, String reason) {
-    boolean agrees() {
+  public record Answer(Verdict verdict, String reason) {
+    public boolean agrees() {
       return verdict == Verdict.VERDICT_AGREES;
     }
   }
@@ -74,7 +76,7 @@ final class SiteConsent {
   private final Deque<String> ended = new ArrayDeque<>();
 
   /** The home is null in a simulation, whose policy needs none. */
-  SiteConsent(SitePolicy policy, Path home, Audit audit, Clock clock) {
+  public SiteConsent(SitePolicy policy, Path home, Audit audit, Clock clock) {
     this.policy = policy;
     this.home = home;
     this.approvals =
@@ -84,15 +86,15 @@ final class SiteConsent {
   }
 
   /** Whether the coordinator should ask before it offers. */
-  boolean isAsked() {
+  public boolean isAsked() {
     return approvals != null || policy.quietHours() != null;
   }
 
-  void disconnected() {
+  public void disconnected() {
     runs.clear();
   }
 
-  void heard(JobNews news) {
+  public void heard(JobNews news) {
     if (!TaskId.isRunId(news.getRunId())
         || news.getJobDigest().size() != Digest.BYTES
         || runs.size() >= MAX_RUNS) {
@@ -129,7 +131,7 @@ final class SiteConsent {
   }
 
   /** Calls a person once, however often the end is told. */
-  void ended(String run, String state, String reason) {
+  public void ended(String run, String state, String reason) {
     if (TaskId.isRunId(run) && !ended.contains(run)) {
       ended.addFirst(run);
       if (ended.size() > MAX_RUNS) {
@@ -165,7 +167,7 @@ final class SiteConsent {
   }
 
   /** What the steward says. */
-  Answer approval(Digest job) {
+  public Answer approval(Digest job) {
     return approvals == null
         ? new Answer(Verdict.VERDICT_AGREES, "")
         : approvals
@@ -191,7 +193,7 @@ final class SiteConsent {
   }
 
   /** Why nothing is done for these very bytes now, if so. */
-  Optional<String> objection(byte[] json) {
+  public Optional<String> objection(byte[] json) {
     if (!isAsked()) {
       return Optional.empty();
     }
@@ -202,7 +204,7 @@ final class SiteConsent {
   }
 
   /** Tells what has changed. Quiet hours wait for the task at hand, if a run has one. */
-  void tell(String busyRun, Consumer<Envelope> send) {
+  public void tell(String busyRun, Consumer<Envelope> send) {
     runs.forEach(
         (id, run) -> {
           Answer now = answer(run.job, run.objection, id.equals(busyRun));
@@ -217,7 +219,7 @@ final class SiteConsent {
    * Whether the coordinator was told that this site is away for a run: then it repeats its offer
    * later.
    */
-  boolean isAwayFor(String id) {
+  public boolean isAwayFor(String id) {
     return runs.containsKey(id) && !runs.get(id).told.agrees();
   }
 
@@ -225,7 +227,7 @@ final class SiteConsent {
    * Counts work against the job's bounds, which a coordinator could else pass by asking for one
    * round again and again.
    */
-  <R> TaskExecutor.Work<R> metered(TaskOrder order, TaskExecutor.Work<R> work) {
+  public <R> TaskExecutor.Work<R> metered(TaskOrder order, TaskExecutor.Work<R> work) {
     if (policy.maxRounds() == null && policy.maxBytes() == null && policy.maxHours() == null) {
       return work;
     }

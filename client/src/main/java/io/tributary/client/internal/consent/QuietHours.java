@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.consent;
 
+import io.tributary.client.SitePolicy;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -13,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Reads {@code policy.quiet-hours}, the times at which a site begins no task. */
-final class QuietHours {
+public final class QuietHours {
 
   private static final List<String> DAYS = List.of("mon", "tue", "wed", "thu", "fri", "sat", "sun");
 
@@ -25,7 +26,7 @@ final class QuietHours {
   private QuietHours() {}
 
   /** The quiet hours in which an instant lies. */
-  static Optional<String> quietAt(SitePolicy policy, Instant now) {
+  public static Optional<String> quietAt(SitePolicy policy, Instant now) {
     return Stream.ofNullable(policy.quietHours())
         .flatMap(List::stream)
         .filter(hours -> covers(hours, now))
@@ -33,7 +34,7 @@ final class QuietHours {
   }
 
   /** Hours over midnight belong to the day on which they begin. */
-  static boolean covers(String hours, Instant now) {
+  public static boolean covers(String hours, Instant now) {
     Matcher parts = QUIET.matcher(hours);
     try {
       var unusedOrNoGroups = parts.matches();

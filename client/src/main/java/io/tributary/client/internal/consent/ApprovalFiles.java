@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.consent;
 
 import io.tributary.client.Approvals.Entry;
 import io.tributary.client.internal.home.SiteHome;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * jobs/DIGEST.decision  who approved or refused it; one that cannot be read approves nothing
  * </pre>
  */
-final class ApprovalFiles {
+public final class ApprovalFiles {
   private static final int MAX_UNREAD = 64;
   private static final int SHORT_DIGITS = 12;
 
@@ -39,7 +39,7 @@ final class ApprovalFiles {
   /** What a person has decided. Its reason travels to the coordinator; who it was stays here. */
   record Decision(String job, Boolean approved, String by, @Nullable String reason) {}
 
-  ApprovalFiles(Path home, Audit audit) {
+  public ApprovalFiles(Path home, Audit audit) {
     this.directory = home.resolve("jobs");
     this.audit = audit;
   }
@@ -95,7 +95,7 @@ final class ApprovalFiles {
   }
 
   /** The job of that digest, unless its file is missing or changed. */
-  Optional<JobSpec> job(String digest) {
+  public Optional<JobSpec> job(String digest) {
     try {
       return Optional.of(read(digest + ".json"))
           .filter(json -> Sha256.hex(json).equals(digest))
@@ -106,7 +106,7 @@ final class ApprovalFiles {
   }
 
   /** All, the newest first. */
-  List<Entry> list() {
+  public List<Entry> list() {
     try {
       List<Entry> all = new ArrayList<>();
       for (Path file :
@@ -136,7 +136,7 @@ final class ApprovalFiles {
   }
 
   /** The one job of that name, or whose digest begins so. */
-  Entry find(String word) {
+  public Entry find(String word) {
     List<Entry> found =
         list().stream()
             .filter(
@@ -160,7 +160,7 @@ final class ApprovalFiles {
     return found.get(0);
   }
 
-  void shownTo(String who, JobSpec job, String digest) {
+  public void shownTo(String who, JobSpec job, String digest) {
     audit.require(who, "read-job", "name", job.name(), "job", digest);
     if (job(digest).isEmpty()) {
       write(digest + ".json", job.toJson());
@@ -168,7 +168,8 @@ final class ApprovalFiles {
     write(digest + ".read", new byte[0]);
   }
 
-  synchronized void decideAs(String who, Entry job, boolean approved, @Nullable String reason) {
+  public synchronized void decideAs(
+      String who, Entry job, boolean approved, @Nullable String reason) {
     if (approved && !Files.exists(directory.resolve(job.digest() + ".read"))) {
       throw UserErrorException.refused(
           "job %s is not approved, because nobody has read it: first run `tributary client explain %s --config FILE`"

@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.consent;
 
+import io.tributary.client.SitePolicy;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -12,14 +13,14 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Reads the file that {@code policy.trusted-sites} names. */
-final class TrustedSites {
+public final class TrustedSites {
 
   private static final int MAX_TRUSTED_BYTES = 1 << 20;
 
   private TrustedSites() {}
 
   /** Reads the trusted sites' fingerprints, by name. */
-  static Map<String, String> trusted(SitePolicy policy) {
+  public static Map<String, String> trusted(SitePolicy policy) {
     Map<String, String> trusted = new HashMap<>();
     try {
       for (String line :
