@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.LogFollower;
+import io.tributary.client.internal.privacy.SiteMasks;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.random.CounterRandom;

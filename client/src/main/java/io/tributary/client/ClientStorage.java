@@ -7,6 +7,7 @@ import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;

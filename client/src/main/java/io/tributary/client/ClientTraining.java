@@ -4,6 +4,7 @@ import io.tributary.client.internal.analysis.OpenAnalyses;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;

@@ -1,6 +1,6 @@
 package io.tributary.client;
 
-
+import io.tributary.client.internal.privacy.SpendAccount;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

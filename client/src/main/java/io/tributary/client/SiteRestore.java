@@ -1,6 +1,8 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.privacy.NoisePlan;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;

@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.internal.terms.UpdateTerms;

@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.privacy;
 
+import io.tributary.client.SiteBudget;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -11,7 +12,7 @@ import io.tributary.training.PrivateSteps;
 import java.util.OptionalDouble;
 
 /** Chooses the noise of a whole private job at a site, before its first release. */
-final class NoisePlan {
+public final class NoisePlan {
   private NoisePlan() {}
 
   /**
@@ -20,7 +21,7 @@ final class NoisePlan {
    * @param rate at which a step draws each record
    * @param budget null for none
    */
-  static SpendFile.Plan of(JobSpec job, String jobDigest, double rate, SiteBudget budget) {
+  public static SpendFile.Plan of(JobSpec job, String jobDigest, double rate, SiteBudget budget) {
     PrivacyRules rules = job.privacy();
     long steps = (long) job.rounds() * job.local().steps();
     double sigma = drawable(least(rules, budget, rate, steps), job);

@@ -1,11 +1,14 @@
-package io.tributary.client;
+package io.tributary.client.internal.privacy;
 
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
+import io.tributary.client.PrivacyAccount;
 import io.tributary.client.PrivacyAccount.Entry;
 import io.tributary.client.PrivacyAccount.Statement;
+import io.tributary.client.SiteBudget;
+import io.tributary.client.SiteConfig;
 import io.tributary.client.data.Records;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
@@ -52,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * lower a cost. Every refusal is a {@link UserErrorException} in words that the coordinator may
  * hear. Safe on any thread.
  */
-final class SpendAccount {
+public final class SpendAccount {
   private static final Logger LOG = LoggerFactory.getLogger(SpendAccount.class);
 
   /** A run of which nothing was heard for so long is over. */
@@ -152,7 +155,7 @@ final class SpendAccount {
   }
 
   /** Opens the account of a home that the caller holds. */
-  static SpendAccount open(Path home, SiteBudget budget, Clock clock) {
+  public static SpendAccount open(Path home, SiteBudget budget, Clock clock) {
     SpendAccount account = new SpendAccount(new SpendFile(home), null, budget, clock);
     try {
       account.file.settle();
@@ -169,12 +172,12 @@ final class SpendAccount {
   }
 
   /** An account that ends with the process. */
-  static SpendAccount inMemory(byte[] secret, SiteBudget budget, Clock clock) {
+  public static SpendAccount inMemory(byte[] secret, SiteBudget budget, Clock clock) {
     return new SpendAccount(null, secret, budget, clock);
   }
 
   /** Reads a site's account to look at it, also while its client runs. */
-  static SpendAccount read(SiteConfig site) {
+  public static SpendAccount read(SiteConfig site) {
     return SiteHome.lacksAccount(site.homePath())
         ? inMemory(SpendFile.newSecret(), site.privacy(), Clock.systemUTC())
         : new SpendAccount(new SpendFile(site.homePath()), null, site.privacy(), Clock.systemUTC());
@@ -184,7 +187,7 @@ final class SpendAccount {
    * Runs whose log a home has, but no receipt and no line: it took no part, or was restored from
    * before them. Runs that its audit has from their beginning, with its answer, are left out.
    */
-  synchronized List<String> strangeRuns(Path home) throws IOException {
+  public synchronized List<String> strangeRuns(Path home) throws IOException {
     return UnexplainedRuns.in(home).stream()
         .filter(run -> !runs.containsKey(run) && !shown.containsKey(run))
         .toList();
@@ -195,7 +198,7 @@ final class SpendAccount {
    *
    * @param judgeSigma noise of one evaluation a round; null for none
    */
-  static void add(
+  public static void add(
       SiteConfig site,
       String name,
       int rounds,
@@ -217,7 +220,7 @@ final class SpendAccount {
   // ---- after a restore ----
 
   /** Whether the lines of a run are fewer than these releases. */
-  synchronized boolean lacks(String name, int updates, int evaluations) {
+  public synchronized boolean lacks(String name, int updates, int evaluations) {
     return lackingRounds(runs.getOrDefault(name, new Run()), updates, evaluations) > 0;
   }
 
@@ -228,7 +231,7 @@ final class SpendAccount {
   }
 
   /** From now on nothing is released until this is charged. */
-  synchronized void shown(SpendFile.Lost lost) throws IOException {
+  public synchronized void shown(SpendFile.Lost lost) throws IOException {
     shown.put(lost.run(), lost);
     if (file != null) {
       file.keep(lost);
@@ -236,7 +239,7 @@ final class SpendAccount {
   }
 
   /** The runs in which this site has sent more than its spend file says. */
-  synchronized List<String> lostRuns() {
+  public synchronized List<String> lostRuns() {
     return shown.values().stream()
         .filter(lost -> lacks(lost.run(), lost.updates(), lost.evaluations()))
         .map(SpendFile.Lost::run)
@@ -247,7 +250,7 @@ final class SpendAccount {
    * Charges every round up to the site's last one: after rounds that it had missed, it has used
    * less noise.
    */
-  synchronized void chargeLost() throws IOException {
+  public synchronized void chargeLost() throws IOException {
     for (String name : lostRuns()) {
       SpendFile.Lost lost = shown.get(name);
       Run run = run(name);
@@ -279,7 +282,7 @@ final class SpendAccount {
   // ---- before a job ----
 
   /** Whether a job is this account's matter: all are at a site with a budget. */
-  boolean governs(JobSpec job) {
+  public boolean governs(JobSpec job) {
     return (budget != null && !job.asksStatistics() && job.analysis() == null)
         || job.protectsRecords(); // of those, the policy decides
   }
@@ -288,7 +291,7 @@ final class SpendAccount {
    * Splits the records for a job; refuses for their number and for missing columns, never for what
    * they hold.
    */
-  PrivateTerms terms(JobSpec job, Supplier<PrivateData> source) {
+  public PrivateTerms terms(JobSpec job, Supplier<PrivateData> source) {
     if (!job.protectsRecords()) {
       throw refused(
           "this site has a privacy budget, and takes only jobs with privacy.protect: record");
@@ -316,14 +319,14 @@ final class SpendAccount {
   }
 
   /** Refuses a new job that does not fit; changes nothing. */
-  synchronized void check(PrivateTerms terms) {
+  public synchronized void check(PrivateTerms terms) {
     requireNothingLost();
     requireSteadyClock();
     requireRoom(new Run(), plan(terms, ""), 0);
   }
 
   /** What is promised of a job, and what it costs, for people. */
-  synchronized List<String> explain(PrivateTerms terms) {
+  public synchronized List<String> explain(PrivateTerms terms) {
     Plan plan = plan(terms, "");
     JobSpec job = terms.job();
     IntToDoubleFunction cost = order -> new Run().with(plan, plan.rounds(), order);
@@ -446,7 +449,7 @@ final class SpendAccount {
    * @param held how many published rounds have an update of this site, as others say
    * @return whether the run is new here
    */
-  synchronized boolean admit(TaskId task, Digest job, PrivateTerms terms, LongSupplier held)
+  public synchronized boolean admit(TaskId task, Digest job, PrivateTerms terms, LongSupplier held)
       throws IOException {
     requireSteadyClock();
     requireNothingLost();
@@ -502,7 +505,7 @@ final class SpendAccount {
    * The noise of a round: the least with which the run's lines and all its rounds to come stay
    * within the job's epsilon.
    */
-  synchronized double noise(TaskId task, PrivateTerms terms) {
+  public synchronized double noise(TaskId task, PrivateTerms terms) {
     Run run = run(task.runId());
     if (run.lastUpdate != null && run.lastUpdate.round() >= task.round()) {
       throw usage(
@@ -528,19 +531,19 @@ final class SpendAccount {
   }
 
   /** The evaluation of a model, if it was released before. */
-  synchronized Optional<Line> judged(TaskId task, Digest model) {
+  public synchronized Optional<Line> judged(TaskId task, Digest model) {
     return Optional.ofNullable(run(task.runId()).judged.get(model.hex()));
   }
 
   /** The noise of a new evaluation. */
-  synchronized double judgeNoise(TaskId task) {
+  public synchronized double judgeNoise(TaskId task) {
     double sigma = run(task.runId()).plan.judgeSigma();
     requireFit(Line.judge(task, sigma, LogEntry.NOTHING, 0, 0));
     return sigma;
   }
 
   /** Charges a release, durably, before it leaves; what does not fit is not written. */
-  synchronized void charge(Line line) throws IOException {
+  public synchronized void charge(Line line) throws IOException {
     requireFit(line);
     write(line);
   }
@@ -565,7 +568,7 @@ final class SpendAccount {
   }
 
   /** Whether a line names an update that waits in the outbox. */
-  synchronized boolean isCharged(ReadyUpdate update) {
+  public synchronized boolean isCharged(ReadyUpdate update) {
     Run run = runs.get(update.task().runId());
     return run != null
         && run.lastUpdate != null
@@ -573,14 +576,14 @@ final class SpendAccount {
   }
 
   /** A run is over: its rounds to come are free again. */
-  synchronized void ended(String name) throws IOException {
+  public synchronized void ended(String name) throws IOException {
     if (runs.containsKey(name) && isUnderWay(run(name))) {
       keep(name, run(name).plan, false, 0);
     }
   }
 
   /** Whether a run has ended, or has been silent for long by a clock that has not jumped. */
-  synchronized boolean isOver(String name) {
+  public synchronized boolean isOver(String name) {
     return runs.containsKey(name) && !isUnderWay(run(name)) && isClockSteady();
   }
 
@@ -609,7 +612,7 @@ final class SpendAccount {
   // ---- the lines ----
 
   /** What is spent, run by run. */
-  synchronized Statement statement() {
+  public synchronized Statement statement() {
     double delta = budget == null ? SHOWN_DELTA : budget.delta();
     List<Entry> entries = new ArrayList<>();
     runs.forEach(

@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.privacy;
 
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.common.audit.Audit;

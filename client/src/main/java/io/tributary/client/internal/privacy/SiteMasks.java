@@ -1,6 +1,8 @@
-package io.tributary.client;
+package io.tributary.client.internal.privacy;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.ClientPorts;
+import io.tributary.client.SiteSetup;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.home.SiteHome;
@@ -57,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * committee, masks its updates and, as a member, signs and answers for one set a round. Nothing
  * that the coordinator says is believed. Confined to the agent's thread.
  */
-final class SiteMasks {
+public final class SiteMasks {
   /** Most runs that are held in memory; another one's file is read again. */
   private static final int MAX_OPEN = 16;
 
@@ -89,7 +91,7 @@ final class SiteMasks {
    *
    * @param log none in a simulation
    */
-  SiteMasks(
+  public SiteMasks(
       SiteSetup setup,
       ClientPorts.Masks ports,
       Optional<SiteLog> log,
@@ -110,7 +112,7 @@ final class SiteMasks {
    *
    * @throws TaskRefusedException with the reason
    */
-  TaskOrder admit(TaskOrder order, TaskOffer offer) {
+  public TaskOrder admit(TaskOrder order, TaskOffer offer) {
     String id = order.id().runId();
     JobSpec job = order.terms().job();
     boolean trains = order.id().kind() == TaskId.Kind.TRAIN;
@@ -148,7 +150,7 @@ final class SiteMasks {
   }
 
   /** The statement of this site's key in a run, if it has one. */
-  Optional<SignedStatement> statement(String id) {
+  public Optional<SignedStatement> statement(String id) {
     try {
       return find(id).map(run -> run.statement);
     } catch (IOException | StatementException e) {
@@ -225,7 +227,7 @@ final class SiteMasks {
   // ---- as a member ----
 
   /** Answers a request, or asks for the log entries that it needs first. */
-  Envelope asked(OpenRequest request) {
+  public Envelope asked(OpenRequest request) {
     TaskId task = TaskId.fromProto(request.getKey());
     String id = task.runId();
     OpenAnswer.Builder answer;
@@ -389,7 +391,7 @@ final class SiteMasks {
   }
 
   /** Takes key statements in. What follows one that does not hold stays lacking. */
-  void received(SiteKeys keys) {
+  public void received(SiteKeys keys) {
     Run run = runs.get(keys.getRunId());
     if (run == null) {
       return;
@@ -411,7 +413,7 @@ final class SiteMasks {
    * The log has taken entries: compares them with what this member has signed, and answers a
    * request that waited for them.
    */
-  Optional<Envelope> logged(LogEntries entries) {
+  public Optional<Envelope> logged(LogEntries entries) {
     String id = entries.getRunId();
     try {
       Run run = log.isEmpty() ? null : find(id).orElse(null);
@@ -495,7 +497,7 @@ final class SiteMasks {
   }
 
   /** A run is over: its key is destroyed. */
-  void ended(String id) {
+  public void ended(String id) {
     if (TaskId.isRunId(id) && Files.exists(path(id))) {
       destroy(path(id));
     }
@@ -515,7 +517,7 @@ final class SiteMasks {
   /**
    * Now and then destroys the keys of runs that have long been silent, and what a kill has left.
    */
-  void sweep() {
+  public void sweep() {
     if (clock.millis() < nextSweepMillis) {
       return;
     }

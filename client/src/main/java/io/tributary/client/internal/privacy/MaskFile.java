@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.privacy;
 
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.store.DurableFiles;
