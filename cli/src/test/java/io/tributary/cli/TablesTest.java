@@ -144,7 +144,7 @@ class TablesTest extends ExampleFederation {
     BlockingQueue<String> said = new LinkedBlockingQueue<>();
     var logger =
         (ch.qos.logback.classic.Logger)
-            LoggerFactory.getLogger("io.tributary.client.FinishedModels");
+            LoggerFactory.getLogger("io.tributary.client.internal.storage.FinishedModels");
     AppenderBase<ILoggingEvent> ear =
         new AppenderBase<>() {
           @Override

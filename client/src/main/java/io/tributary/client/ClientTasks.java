@@ -10,6 +10,7 @@ import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.privacy.SiteMasks;
+import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;

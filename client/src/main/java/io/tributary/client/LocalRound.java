@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.home.LocalState;
+import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalTrainer;

@@ -6,6 +6,8 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.storage.ClientStorage;
+import io.tributary.client.internal.storage.HomeStorage;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;

@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.privacy.SpendAccount;
+import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;

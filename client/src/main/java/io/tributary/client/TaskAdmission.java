@@ -5,6 +5,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.SpendAccount;
+import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.TrainingChoices;

@@ -1,5 +1,7 @@
-package io.tributary.client;
+package io.tributary.client.internal.storage;
 
+import io.tributary.client.SharedMemory;
+import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelDownload;
@@ -31,7 +33,7 @@ import java.util.function.Supplier;
  * the many clients of a simulation in their {@link SharedMemory}. What the defaults do is enough
  * where nothing outlives the process.
  */
-interface ClientStorage {
+public interface ClientStorage {
   /**
    * The update that an earlier process left, if its receipt is not kept.
    *

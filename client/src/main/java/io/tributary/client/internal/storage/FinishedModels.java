@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.storage;
 
+import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
@@ -55,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * last: a directory without one is made anew on the next connection. Confined to the agent's
  * thread.
  */
-final class FinishedModels {
+public final class FinishedModels {
   private static final Logger LOG = LoggerFactory.getLogger(FinishedModels.class);
 
   /** Most models that are on their way at once. */
@@ -91,17 +92,17 @@ final class FinishedModels {
   }
 
   /** Names who is given the directory of each model that has come. */
-  void whenKept(Consumer<Path> other) {
+  public void whenKept(Consumer<Path> other) {
     audience = other;
   }
 
   /** Whether a model is on its way. */
-  boolean isOwed() {
+  public boolean isOwed() {
     return !wanted.isEmpty();
   }
 
   /** A connection has opened: what was asked on another one is not answered any more. */
-  void connected() {
+  public void connected() {
     wanted.clear();
   }
 
@@ -121,7 +122,7 @@ final class FinishedModels {
   }
 
   /** A job has just been completed. */
-  void completed(FinishedModel model, Consumer<Envelope> send) {
+  public void completed(FinishedModel model, Consumer<Envelope> send) {
     if (lacks(model.getRunId())) {
       wanted.put(model.getRunId(), new Wanted());
       received(model, send);
@@ -129,7 +130,7 @@ final class FinishedModels {
   }
 
   /** Entries have been added to a job's log. */
-  void logged(LogEntries entries, Consumer<Envelope> send) {
+  public void logged(LogEntries entries, Consumer<Envelope> send) {
     String run = entries.getRunId();
     Wanted known = wanted.get(run);
     if (entries.getCompleted() && lacks(run) && hasTrained(run)) {
@@ -141,7 +142,7 @@ final class FinishedModels {
   }
 
   /** The coordinator names a model, or sends a piece of it. */
-  void received(FinishedModel message, Consumer<Envelope> send) {
+  public void received(FinishedModel message, Consumer<Envelope> send) {
     String run = message.getRunId();
     Wanted known = wanted.get(run);
     try {

@@ -1,7 +1,9 @@
-package io.tributary.client;
+package io.tributary.client.internal.storage;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.client.SiteBudget;
+import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.FrozenRows;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
@@ -48,7 +50,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A {@link SiteHome} at work: every part of it has its own rules of what survives a crash. */
-final class HomeStorage implements ClientStorage {
+public final class HomeStorage implements ClientStorage {
   private static final Logger LOG = LoggerFactory.getLogger(HomeStorage.class);
 
   private final SiteHome home;
@@ -63,7 +65,7 @@ final class HomeStorage implements ClientStorage {
   private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
   private final Map<String, LocalState> states = new ConcurrentHashMap<>(); // by run
 
-  HomeStorage(
+  public HomeStorage(
       SiteHome home,
       SiteName site,
       WireLimits limits,
@@ -264,11 +266,11 @@ final class HomeStorage implements ClientStorage {
     return Optional.of(new BaseCache(home.bases()));
   }
 
-  ReceiptStore receipts() {
+  public ReceiptStore receipts() {
     return receipts;
   }
 
-  SiteLog log() {
+  public SiteLog log() {
     return log;
   }
 
