@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.page.PageCertificate;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.task.TaskRunner;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;

@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import io.tributary.client.internal.task.TaskRunner;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.SiteName;
 import java.nio.file.Path;

@@ -15,6 +15,7 @@ import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.targets.TargetTexts;
 import io.tributary.client.train.DataForJob;

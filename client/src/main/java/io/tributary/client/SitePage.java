@@ -8,6 +8,7 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.storage.HomeStorage;
+import io.tributary.client.internal.task.ClientTasks;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;

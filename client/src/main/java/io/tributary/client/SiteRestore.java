@@ -4,6 +4,7 @@ import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
+import io.tributary.client.internal.task.TaskRunner;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;

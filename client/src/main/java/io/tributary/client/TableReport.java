@@ -9,6 +9,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;

@@ -5,7 +5,7 @@ import io.tributary.common.wire.TaskId;
 import java.util.function.Consumer;
 
 /**
- * Where a site's training and evaluation run, away from the agent's thread: {@link TaskRunner}'s
+ * Where a site's training and evaluation run, away from the agent's thread: {@code TaskRunner}'s
  * thread in production, fake time in a simulator. Given to {@link ClientCore} by its {@link
  * ClientPorts}.
  *

@@ -7,6 +7,7 @@ import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.privacy.SpendAccount;
+import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.internal.terms.UpdateTerms;
@@ -183,7 +184,7 @@ public record UpdateExplanation(
    */
   public record Message(String name, List<String> fields) {}
 
-  /** The messages that {@link ClientTasks} and the wire below it send for a site. */
+  /** The messages that {@code ClientTasks} and the wire below it send for a site. */
   static final List<Descriptor> SITE_MESSAGES =
       List.of(
           Hello.getDescriptor(),

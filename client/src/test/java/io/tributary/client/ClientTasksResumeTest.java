@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.internal.home.ModelCache;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.task.ClientTasks;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.Manifest;

@@ -12,6 +12,8 @@ import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.storage.HomeStorage;
+import io.tributary.client.internal.task.ClientTraining;
+import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.TaskExecutor.Ending;
 import io.tributary.client.TaskExecutor.Ticket;
+import io.tributary.client.internal.task.TaskRunner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;

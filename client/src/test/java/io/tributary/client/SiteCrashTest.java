@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.task.ClientTasks;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.TaskId;

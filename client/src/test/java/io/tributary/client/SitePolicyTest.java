@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.QuietHours;
 import io.tributary.client.internal.consent.SiteConsent;
+import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;

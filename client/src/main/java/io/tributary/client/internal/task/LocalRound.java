@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.storage.ClientStorage;

@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
+import io.tributary.client.TaskExecutor;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
@@ -37,9 +38,9 @@ import org.slf4j.LoggerFactory;
  *                    └─ the running one does not stop in time ───► Refused
  * </pre>
  */
-final class TaskRunner implements TaskExecutor {
+public final class TaskRunner implements TaskExecutor {
   /** What the operator of a site does about a task that its disk has ended. */
-  static final String MEND_DISK = "make room, check permissions, and start this site again";
+  public static final String MEND_DISK = "make room, check permissions, and start this site again";
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskRunner.class);
 
@@ -59,7 +60,7 @@ final class TaskRunner implements TaskExecutor {
    * belong to a thread, and two trainings at once would only slow each other down. Shut it down
    * after the runners: then it ends after what runs now.
    */
-  static ThreadPoolExecutor trainingThread() {
+  public static ThreadPoolExecutor trainingThread() {
     return new ThreadPoolExecutor(
         1,
         1,
@@ -77,7 +78,7 @@ final class TaskRunner implements TaskExecutor {
    * @param timer watches that bound
    * @param thread the {@link #trainingThread}, shared with other sites or not
    */
-  TaskRunner(long cancelBoundMillis, ScheduledExecutorService timer, Executor thread) {
+  public TaskRunner(long cancelBoundMillis, ScheduledExecutorService timer, Executor thread) {
     this.cancelBoundMillis = cancelBoundMillis;
     this.timer = timer;
     this.thread = thread;
@@ -119,7 +120,7 @@ final class TaskRunner implements TaskExecutor {
    *
    * @return whether it has ended
    */
-  boolean close() {
+  public boolean close() {
     Piece<?> dropped;
     Piece<?> current;
     synchronized (this) {

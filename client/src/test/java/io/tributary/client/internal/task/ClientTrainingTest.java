@@ -1,4 +1,4 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.tributary.client.FakeCoordinator;
+import io.tributary.client.SharedMemory;
+import io.tributary.client.SitePolicy;
+import io.tributary.client.TestJobs;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;

@@ -1,7 +1,11 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
 import io.netty.buffer.ByteBuf;
-import io.tributary.client.ClientTask.State;
+import io.tributary.client.ClientCore;
+import io.tributary.client.ClientPorts;
+import io.tributary.client.SessionBounds;
+import io.tributary.client.SiteSetup;
+import io.tributary.client.TaskExecutor;
 import io.tributary.client.TaskExecutor.Ending;
 import io.tributary.client.TaskExecutor.Ticket;
 import io.tributary.client.internal.consent.PolicyChecks;
@@ -11,6 +15,7 @@ import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.privacy.SiteMasks;
 import io.tributary.client.internal.storage.ClientStorage;
+import io.tributary.client.internal.task.ClientTask.State;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
@@ -92,9 +97,9 @@ import org.slf4j.event.Level;
  * <p>Confined to the agent's thread, but for {@link #chunk}; what comes from the task executor is
  * handed over to it.
  */
-final class ClientTasks {
+public final class ClientTasks {
   /** Connections on which a newer offer waits in vain for the answer to an older update. */
-  static final int MAX_UNANSWERED = 3;
+  public static final int MAX_UNANSWERED = 3;
 
   private static final int MAX_ASKED = 12;
 
@@ -105,7 +110,7 @@ final class ClientTasks {
   private final TaskAdmission admission;
   private final SiteConsent consent;
   private final ClientTraining training;
-  final Optional<SiteMasks> masks;
+  public final Optional<SiteMasks> masks;
   private final ClientStorage storage;
   private final Executor agentThread;
   private final CrashPoint crash;
@@ -117,7 +122,7 @@ final class ClientTasks {
   private boolean missesReceipt; // of an update that the outbox has lost: one may come unasked
 
   /** A task that has ended, for the site's page. */
-  record Asked(Instant at, TaskId task, String outcome) {}
+  public record Asked(Instant at, TaskId task, String outcome) {}
 
   // Of the connection of the moment.
   private WireConnection connection; // null while there is none
@@ -140,7 +145,7 @@ final class ClientTasks {
    * @param agentThread that of the ports, guarded
    * @param crash that of the ports, guarded
    */
-  ClientTasks(
+  public ClientTasks(
       SiteSetup setup,
       LocalTrainer trainer,
       TaskAdmission admission,
@@ -166,21 +171,21 @@ final class ClientTasks {
   }
 
   /** The task at hand, if any. */
-  Optional<ClientTask> current() {
+  public Optional<ClientTask> current() {
     return Optional.ofNullable(current);
   }
 
   /** Whether the update at hand may be counted already, so that its receipt is awaited. */
-  boolean awaitsReceipt() {
+  public boolean awaitsReceipt() {
     return current != null && current.mayBeCommitted();
   }
 
-  List<Asked> asked() {
+  public List<Asked> asked() {
     return List.copyOf(asked);
   }
 
   /** Of the last task that was taken. */
-  Optional<UpdateTerms> lastTerms() {
+  public Optional<UpdateTerms> lastTerms() {
     return Optional.ofNullable(lastTerms);
   }
 
@@ -192,19 +197,19 @@ final class ClientTasks {
   }
 
   /** Why the site's budget has refused a whole job, if it has. */
-  Optional<String> refusalByBudget() {
+  public Optional<String> refusalByBudget() {
     return Optional.ofNullable(refusalByBudget);
   }
 
   /** See {@link ClientStorage#tidy}. */
-  void tidy(boolean counted) {
+  public void tidy(boolean counted) {
     storage.tidy(setup.site(), counted, current == null ? null : current.id.runId());
   }
 
   // ---- the connection ----
 
   /** A connection has opened: says at once what waits for the coordinator. */
-  void connected(WireConnection opened) {
+  public void connected(WireConnection opened) {
     connection = opened;
     useful = false;
     if (current != null) {
@@ -213,7 +218,7 @@ final class ClientTasks {
   }
 
   /** The connection of the moment is gone, or about to go: nothing more is said on it. */
-  void disconnected() {
+  public void disconnected() {
     consent.disconnected();
     waitingOffer = null;
     forget();
@@ -221,7 +226,7 @@ final class ClientTasks {
   }
 
   /** Acts on the steward's decisions and on the time of day. */
-  void reconsider() {
+  public void reconsider() {
     if (!awaitsReceipt()) {
       dropIfRefused();
     }
@@ -249,17 +254,17 @@ final class ClientTasks {
   }
 
   /** Whether messages are still taken and sent. */
-  boolean isConnected() {
+  public boolean isConnected() {
     return connection != null && connection.isOpen();
   }
 
   /** Whether the last connection has brought a model, or the outcome of a task that counts. */
-  boolean wasUseful() {
+  public boolean wasUseful() {
     return useful;
   }
 
   /** Closes the connection, saying why; the task goes on over the next one. */
-  void hangUp(RefusalCode code, String reason) {
+  public void hangUp(RefusalCode code, String reason) {
     WireConnection closing = connection;
     disconnected();
     if (closing != null) {
@@ -268,7 +273,7 @@ final class ClientTasks {
   }
 
   /** Hangs up if the coordinator has kept this client waiting beyond the bound. */
-  void checkWaits() {
+  public void checkWaits() {
     if (connection == null || told == null) {
       return;
     }
@@ -383,7 +388,7 @@ final class ClientTasks {
   }
 
   /** Answers whether this site could take part in a job; the task at hand goes on. */
-  void check(CheckRequest request) {
+  public void check(CheckRequest request) {
     connection.send(
         ClientMessages.checked(
             request.getId(),
@@ -396,7 +401,7 @@ final class ClientTasks {
   // ---- the offer and its model ----
 
   /** Takes an offer: the task at hand come again, or a new one in its place. */
-  void offered(TaskOffer offer) {
+  public void offered(TaskOffer offer) {
     TaskId id = TaskId.fromProto(offer.getKey());
     Manifest model = Manifest.fromProto(offer.getModel(), setup.limits());
     Digest job = Digest.sha256(offer.getJobJson().toByteArray());
@@ -575,7 +580,7 @@ final class ClientTasks {
   }
 
   /** The manifest of the base model that the task at hand waits for. */
-  void baseOffered(BaseOffer offer) {
+  public void baseOffered(BaseOffer offer) {
     ClientTask task = told;
     if (task == null
         || task != current
@@ -647,7 +652,7 @@ final class ClientTasks {
    *
    * @throws ProtocolException if it is not one of the model
    */
-  void chunk(TaskId id, int index, ByteBuf data) {
+  public void chunk(TaskId id, int index, ByteBuf data) {
     ClientTask into = receiving;
     Optional<ModelDownload> download = into == null ? Optional.empty() : into.download(id);
     if (download.isEmpty()) {
@@ -782,7 +787,7 @@ final class ClientTasks {
    * Sends what the coordinator lacks of the update. What it has is its own to say, so nothing is
    * sent twice that arrived before a cut.
    */
-  void uploadStatus(UploadStatus status) {
+  public void uploadStatus(UploadStatus status) {
     TaskId id = TaskId.fromProto(status.getKey());
     dropIfRefused(); // what the coordinator still asks for, it has not counted
     ClientTask uploading = told;
@@ -841,7 +846,7 @@ final class ClientTasks {
    *
    * @param askedFor whether {@code LogFollower} has asked for this receipt
    */
-  void outcome(TaskOutcome outcome, boolean askedFor) {
+  public void outcome(TaskOutcome outcome, boolean askedFor) {
     TaskId id = TaskId.fromProto(outcome.getKey());
     if (waitingOffer != null && TaskId.fromProto(waitingOffer.getKey()).equals(id)) {
       waitingOffer = null; // taken back before it was looked at
@@ -950,7 +955,7 @@ final class ClientTasks {
   }
 
   /** A job is over: its task goes, unless the update may have been counted. */
-  void jobEnded(String run, String reason, boolean completed) {
+  public void jobEnded(String run, String reason, boolean completed) {
     training.analyses.ended(run);
     if (late != null && late.id.runId().equals(run)) {
       dropLate(reason);
@@ -1009,7 +1014,7 @@ final class ClientTasks {
   }
 
   /** Gives up what is being done. What is done stays: an update is kept. */
-  void release() {
+  public void release() {
     if (late != null && late.state instanceof State.Working) {
       dropLate("this client lets go of its work");
     }

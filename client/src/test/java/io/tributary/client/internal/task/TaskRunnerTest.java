@@ -1,7 +1,8 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.FakeCoordinator;
 import io.tributary.client.TaskExecutor.Ending;
 import io.tributary.client.TaskExecutor.Ticket;
 import io.tributary.client.TaskExecutor.Work;

@@ -1,5 +1,7 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
+import io.tributary.client.SitePolicy;
+import io.tributary.client.TaskExecutor;
 import io.tributary.client.internal.analysis.OpenAnalyses;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
@@ -62,7 +64,7 @@ import org.slf4j.LoggerFactory;
  * <p>If any step throws, no file is left and nothing leaves. An update that is in the outbox is
  * never trained again.
  */
-final class ClientTraining {
+public final class ClientTraining {
   private static final Logger LOG = LoggerFactory.getLogger(ClientTraining.class);
 
   private static final int NAMED_FAILURES = 5;
@@ -74,7 +76,7 @@ final class ClientTraining {
   private final SitePolicy policy;
   final OpenAnalyses analyses;
 
-  ClientTraining(
+  public ClientTraining(
       SiteName site,
       LocalTrainer trainer,
       ClientStorage storage,
@@ -89,7 +91,8 @@ final class ClientTraining {
   }
 
   /** Trains, and puts what may leave into the outbox. */
-  ReadyUpdate train(TaskOrder order, ModelDownload model, TaskControl control) throws IOException {
+  public ReadyUpdate train(TaskOrder order, ModelDownload model, TaskControl control)
+      throws IOException {
     UpdateTerms terms = order.terms();
     // The coordinator hears at once that work has begun, not with the first step that is done.
     control.progress(0, terms.plan().steps() * terms.job().passes());
@@ -228,7 +231,7 @@ final class ClientTraining {
   }
 
   /** Evaluates the model on held-out data. */
-  LocalEvaluation evaluate(TaskOrder order, ModelDownload model, TaskControl control)
+  public LocalEvaluation evaluate(TaskOrder order, ModelDownload model, TaskControl control)
       throws IOException {
     UpdateTerms terms = order.terms();
     if (terms.job().analysis() != null) { // its round 0 only asks whether the site takes part

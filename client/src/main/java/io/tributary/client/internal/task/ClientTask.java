@@ -1,5 +1,6 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
+import io.tributary.client.TaskExecutor;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
@@ -26,12 +27,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * An outcome or another task's offer ends it in any state, but for an update that may be committed
  * already: its outcome is awaited first. A restored update starts as UpdateReady.
  */
-final class ClientTask {
+public final class ClientTask {
   /** Least time between two reports of how far a task's work is. */
   static final long PROGRESS_MILLIS = 500;
 
   /** Where the task stands. */
-  sealed interface State {
+  public sealed interface State {
     /** The offer is being checked. */
     record Offered() implements State {}
 
@@ -62,7 +63,7 @@ final class ClientTask {
   }
 
   final Digest job;
-  TaskId id; // another one when late work goes on in a later round
+  public TaskId id; // another one when late work goes on in a later round
   private Digest model;
 
   /** The last round in which its update can count; 0 if only in its own. */
@@ -70,7 +71,7 @@ final class ClientTask {
 
   private final AtomicLong nextReportMillis = new AtomicLong(Long.MIN_VALUE);
 
-  State state = new State.Offered();
+  public State state = new State.Offered();
 
   /** The coordinator wants no result of it. */
   boolean unwanted;
@@ -85,9 +86,9 @@ final class ClientTask {
   int unanswered;
 
   /** Steps or predictions that are done, of so many. */
-  long done;
+  public long done;
 
-  long total;
+  public long total;
 
   /** A task that was just offered. */
   ClientTask(TaskId id, Digest job, Digest model) {
@@ -121,7 +122,7 @@ final class ClientTask {
   }
 
   /** What it is receiving: its model, or before that its base model. */
-  Optional<ModelDownload> download() {
+  public Optional<ModelDownload> download() {
     return Optional.ofNullable(
         state instanceof State.Receiving model
             ? model.download()

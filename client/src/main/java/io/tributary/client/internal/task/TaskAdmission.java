@@ -1,5 +1,9 @@
-package io.tributary.client;
+package io.tributary.client.internal.task;
 
+import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
+import io.tributary.client.SiteSetup;
+import io.tributary.client.SiteTraining;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.SiteAnalysis;
@@ -43,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * Decides whether this site takes a task on, before anything of it is stored or computed; used by
  * {@link ClientTasks}. A coordinator may be careless or hostile: everything it offers is checked.
  */
-final class TaskAdmission {
+public final class TaskAdmission {
   private static final Logger LOG = LoggerFactory.getLogger(TaskAdmission.class);
 
   /** What a run's id has after the job's name: it tells runs of one job apart. */
@@ -57,7 +61,7 @@ final class TaskAdmission {
   private byte[] lastJson;
   private JobSpec lastJob;
 
-  TaskAdmission(
+  public TaskAdmission(
       SiteSetup setup,
       LocalTrainer trainer,
       Function<TransformerConfig, MemoryNeed> memoryNeed,
@@ -75,7 +79,7 @@ final class TaskAdmission {
    * @param jobJson as it was offered
    * @throws TaskRefusedException if this site will not do it, with a reason for the coordinator
    */
-  TaskOrder admit(TaskId id, byte[] jobJson, Manifest model, long updatesHeld) {
+  public TaskOrder admit(TaskId id, byte[] jobJson, Manifest model, long updatesHeld) {
     try {
       TaskOrder order =
           new TaskOrder(
@@ -230,7 +234,7 @@ final class TaskAdmission {
         : check(job, setup.policy(), setup.training(), trainer);
   }
 
-  static SiteCheck check(
+  public static SiteCheck check(
       JobSpec job, SitePolicy policy, SiteTraining training, LocalTrainer trainer) {
     try {
       PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
@@ -257,7 +261,7 @@ final class TaskAdmission {
     }
   }
 
-  static PrivateTerms privateTerms(
+  public static PrivateTerms privateTerms(
       JobSpec job,
       SitePolicy policy,
       SiteTraining training,
@@ -274,7 +278,7 @@ final class TaskAdmission {
    * Answers with the number of records, missing columns and the rule that refuses: nothing of what
    * records hold.
    */
-  static SiteCheck checkPrivate(
+  public static SiteCheck checkPrivate(
       JobSpec job,
       SitePolicy policy,
       SiteTraining training,
@@ -295,7 +299,7 @@ final class TaskAdmission {
   }
 
   /** What a site's owner should know of its records for a job that its account governs. */
-  static List<DataProblem> privateFindings(SiteConfig site, JobSpec job, SiteData data) {
+  public static List<DataProblem> privateFindings(SiteConfig site, JobSpec job, SiteData data) {
     ModelTrainer trainer = new ModelTrainer(null, data);
     SiteCheck check =
         checkPrivate(job, site.policy(), site.training(), trainer, SpendAccount.read(site));
