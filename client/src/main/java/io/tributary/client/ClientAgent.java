@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import com.google.protobuf.ByteString;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.page.PageCertificate;
+import io.tributary.client.internal.connection.SiteCertificate;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.task.TaskRunner;
 import io.tributary.client.train.LocalTrainer;

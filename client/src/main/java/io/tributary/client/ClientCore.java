@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
+import io.tributary.client.internal.connection.ReconnectBackoff;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.LogFollower;

@@ -3,7 +3,7 @@ package io.tributary.client;
 import io.tributary.common.config.Checks;
 
 /**
- * Bounds of the wait between two attempts to connect; part of {@link SiteConfig}, used by {@link
+ * Bounds of the wait between two attempts to connect; part of {@link SiteConfig}, used by {@code
  * ReconnectBackoff}.
  *
  * @param firstMillis longest wait after the first failure, 10 to one hour; default 500

@@ -1,8 +1,9 @@
-package io.tributary.client;
+package io.tributary.client.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.ReconnectBounds;
 import io.tributary.common.time.VirtualTime;
 import java.time.Clock;
 import java.util.HashSet;

@@ -1,8 +1,10 @@
-package io.tributary.client;
+package io.tributary.client.internal.connection;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.netty.handler.ssl.SslContext;
+import io.tributary.client.ClientPorts;
+import io.tributary.client.SiteConfig;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * key, and warns of expiries. The connection at work is left alone; the next one shows the new
  * certificate. Confined to the agent's thread.
  */
-final class SiteCertificate {
+public final class SiteCertificate {
   private static final Logger LOG = LoggerFactory.getLogger(SiteCertificate.class);
 
   /** The clock is read this often at least: it may jump, or the machine may sleep. */
@@ -55,7 +57,7 @@ final class SiteCertificate {
   private boolean asking;
   private Instant quietUntil = Instant.EPOCH;
 
-  SiteCertificate(
+  public SiteCertificate(
       TlsMaterial identity,
       SiteConfig.Tls files,
       Clock clock,
@@ -70,27 +72,27 @@ final class SiteCertificate {
   }
 
   /** When it expires; on any thread. */
-  Instant end() {
+  public Instant end() {
     return Certificates.end(material.chain().get(0));
   }
 
-  TlsMaterial material() {
+  public TlsMaterial material() {
     return material;
   }
 
   /** For the next connection. */
-  SslContext context() {
+  public SslContext context() {
     return context;
   }
 
   /** The coordinator is there, maybe for one short job only: a renewal that is due is made now. */
-  void connected(PeerIdentity peer) {
+  public void connected(PeerIdentity peer) {
     coordinator = peer.certificate();
     look();
   }
 
   /** Renews and warns if it is time, and arranges the next look. */
-  void look() {
+  public void look() {
     Instant now = clock.instant();
     X509Certificate own = material.chain().get(0);
     if (now.isAfter(quietUntil)) {

@@ -1,5 +1,7 @@
-package io.tributary.client;
+package io.tributary.client.internal.connection;
 
+import io.tributary.client.ClientAgent;
+import io.tributary.client.ReconnectBounds;
 import io.tributary.common.random.CounterRandom;
 import java.time.Clock;
 
@@ -18,7 +20,7 @@ import java.time.Clock;
  *
  * <p>Owned by the agent's thread.
  */
-final class ReconnectBackoff {
+public final class ReconnectBackoff {
   /** A connection that lived this long was a success. */
   static final long STABLE_MILLIS = 5_000;
 
@@ -38,7 +40,7 @@ final class ReconnectBackoff {
   private boolean open;
   private long soonUntilMillis;
 
-  ReconnectBackoff(ReconnectBounds bounds, Clock clock, long jitterSeed) {
+  public ReconnectBackoff(ReconnectBounds bounds, Clock clock, long jitterSeed) {
     this.bounds = bounds;
     this.clock = clock;
     this.jitter = new CounterRandom(jitterSeed, "reconnect");
@@ -46,7 +48,7 @@ final class ReconnectBackoff {
   }
 
   /** A connection has opened. */
-  void opened() {
+  public void opened() {
     open = true;
     openedAtMillis = clock.millis();
   }
@@ -56,7 +58,7 @@ final class ReconnectBackoff {
    *
    * @param useful whether the last connection has been of use: then the wait is a first one
    */
-  long closedOrFailed(boolean useful) {
+  public long closedOrFailed(boolean useful) {
     long now = clock.millis();
     if (open && (useful || now - openedAtMillis >= STABLE_MILLIS)) {
       failuresInARow = 0;
