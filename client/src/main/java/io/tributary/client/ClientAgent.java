@@ -7,6 +7,8 @@ import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.page.PageCertificate;
 import io.tributary.client.internal.connection.SiteCertificate;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.page.BorrowedTrainer;
+import io.tributary.client.internal.page.SitePage;
 import io.tributary.client.internal.task.TaskRunner;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;

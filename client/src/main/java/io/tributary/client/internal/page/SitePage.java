@@ -1,8 +1,14 @@
-package io.tributary.client;
+package io.tributary.client.internal.page;
 
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.client.ClientCore;
+import io.tributary.client.ClientStatus;
+import io.tributary.client.PrivacyAccount;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
+import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.SiteHome;
@@ -43,7 +49,7 @@ import java.util.stream.Collectors;
  * What a site's owner sees: what was asked, what would leave and has left, the budget, finished
  * models.
  */
-final class SitePage implements PageServer.Subject {
+public final class SitePage implements PageServer.Subject {
   private static final int SHOWN = 20;
 
   private final SiteConfig config;
@@ -55,11 +61,11 @@ final class SitePage implements PageServer.Subject {
   private final Supplier<Instant> certificateEnd;
 
   /** Reads the client's state on the thread that owns it. */
-  interface AgentThread {
+  public interface AgentThread {
     <T> CompletableFuture<T> look(BiFunction<ClientTasks, ClientStorage, T> at);
   }
 
-  SitePage(
+  public SitePage(
       SiteConfig config,
       ClientCore core,
       AgentThread agent,

@@ -1,5 +1,7 @@
-package io.tributary.client;
+package io.tributary.client.internal.page;
 
+import io.tributary.client.Approvals;
+import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.train.TaskRefusedException;

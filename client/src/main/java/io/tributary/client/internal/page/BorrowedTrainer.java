@@ -1,5 +1,8 @@
-package io.tributary.client;
+package io.tributary.client.internal.page;
 
+import io.tributary.client.AgentOptions;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
@@ -19,9 +22,9 @@ import java.util.List;
  * A running site's trainer, lent to an explanation. The data is not loaded twice, and only what may
  * run beside a task is called.
  */
-record BorrowedTrainer(LocalTrainer running) implements LocalTrainer {
+public record BorrowedTrainer(LocalTrainer running) implements LocalTrainer {
   /** What {@code client explain} would say. */
-  UpdateExplanation explain(SiteConfig config, JobSpec job, AgentOptions options) {
+  public UpdateExplanation explain(SiteConfig config, JobSpec job, AgentOptions options) {
     // The site's own program does one thing at a time, so a second one is asked.
     return job.model().external() != null
         ? UpdateExplanation.of(config, job)
