@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.DataErrors;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;

@@ -4,6 +4,7 @@ import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;

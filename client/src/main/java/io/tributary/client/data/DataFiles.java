@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.model.KebabCase;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.common.config.Kinds;
 
 /**

@@ -2,6 +2,13 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.files.DecodingReader;
+import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;

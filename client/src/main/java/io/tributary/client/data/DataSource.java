@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;

@@ -1,5 +1,7 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.Sha256;

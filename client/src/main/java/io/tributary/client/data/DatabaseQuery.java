@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;

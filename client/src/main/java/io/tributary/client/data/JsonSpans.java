@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.Span;
 import java.util.Comparator;

@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.common.config.OneLine;
 import java.util.ArrayList;
 import java.util.Collection;

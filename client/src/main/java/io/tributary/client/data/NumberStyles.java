@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.NumberSurvey;
 import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.config.Word;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,6 +1,8 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.Feature;

@@ -2,6 +2,10 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.images.Images;
+import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ImageSize;

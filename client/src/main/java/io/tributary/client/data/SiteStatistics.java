@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.analysis.SmallCells;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;

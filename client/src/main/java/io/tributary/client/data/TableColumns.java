@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.wire.SiteCheck;
 import java.util.List;

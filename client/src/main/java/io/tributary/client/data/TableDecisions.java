@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.cells.NumberStyle;
+import io.tributary.client.data.internal.files.TableFooter;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.KebabCase;

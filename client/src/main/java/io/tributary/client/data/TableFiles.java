@@ -1,6 +1,14 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.JsonRows;
+import io.tributary.client.data.internal.files.RowReader;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;

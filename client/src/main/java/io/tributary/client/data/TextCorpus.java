@@ -4,6 +4,11 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.MemoryBounds;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;

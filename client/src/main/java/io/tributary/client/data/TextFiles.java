@@ -1,6 +1,15 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.BinaryRows;
+import io.tributary.client.data.internal.files.DecodingReader;
+import io.tributary.client.data.internal.files.EncodingDetector;
+import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.JsonRows;
+import io.tributary.client.data.internal.files.RowReader;
+import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.files.UnpackedBytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;

@@ -2,6 +2,15 @@ package io.tributary.client.data;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.util.RawValue;
+import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.BoundedLines;
+import io.tributary.client.data.internal.files.ConllColumns;
+import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.internal.files.JsonRows;
+import io.tributary.client.data.internal.files.RowReader;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;

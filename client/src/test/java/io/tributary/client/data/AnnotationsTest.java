@@ -3,6 +3,8 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.internal.files.ConllRows;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.io.StringReader;

@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.tributary.client.data.internal.files.Utf8Check;
 import io.tributary.common.random.CounterRandom;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

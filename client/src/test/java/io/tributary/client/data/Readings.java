@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.Map;
 
 /** Short ways to write a file of data, read it, and see what came of it. */
-final class Readings {
+public final class Readings {
   static final DataLimits LIMITS = DataLimits.forHeap(1L << 30);
 
   private Readings() {}
 
   /** Row limits that a test reaches. */
-  static DataLimits small(int maxRows, int maxRowChars, int maxProblems) {
+  public static DataLimits small(int maxRows, int maxRowChars, int maxProblems) {
     return new DataLimits(
         1 << 20, 1L << 30, 100, 8, 1 << 20, maxRows, maxRowChars, 10, 5, 20, maxProblems);
   }
 
-  static DataSource csv(Path file, String text, String label) {
+  public static DataSource csv(Path file, String text, String label) {
     return new DataSource(
         file.toString(), DataFormat.CSV, List.of(text), label, null, null, null, null);
   }
@@ -35,11 +35,11 @@ final class Readings {
         directory.toString(), DataFormat.FOLDERS, null, null, labels, null, null, encoding);
   }
 
-  static DataReading read(DataSource source) {
+  public static DataReading read(DataSource source) {
     return DataReader.read(source, LIMITS);
   }
 
-  static Path write(Path file, String text) {
+  public static Path write(Path file, String text) {
     return write(file, text.getBytes(StandardCharsets.UTF_8));
   }
 
@@ -53,7 +53,7 @@ final class Readings {
   }
 
   /** Each text, after its label and a colon if it has one. */
-  static List<String> texts(DataReading reading) {
+  public static List<String> texts(DataReading reading) {
     TextDataset dataset = reading.dataset();
     if (dataset == null) {
       return List.of();
@@ -71,7 +71,7 @@ final class Readings {
   }
 
   /** Line and message of each problem. */
-  static List<String> problems(DataReading reading) {
+  public static List<String> problems(DataReading reading) {
     return reading.problems().stream()
         .map(problem -> (problem.line() == null ? "" : problem.line() + " ") + problem.message())
         .toList();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.internal.files.Utf8Check;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.formats.BinaryTables;
 import io.tributary.client.data.formats.CellRows;
 import java.io.Closeable;
@@ -13,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** The rows of a workbook or another binary table, numbered as a spreadsheet shows them. */
-final class BinaryRows implements RawRow.Source, Closeable {
+public final class BinaryRows implements RawRow.Source, Closeable {
   private final CellRows rows;
   private final int firstLine;
   private long line;
@@ -36,7 +37,7 @@ final class BinaryRows implements RawRow.Source, Closeable {
   }
 
   /** Says what a binary file is, where only text can be read. */
-  static void requireText(Path file, DataSource source) throws IOException {
+  public static void requireText(Path file, DataSource source) throws IOException {
     try (BinaryRows binary = open(file, source).orElse(null)) {
       if (binary != null) {
         throw new BadTextException(

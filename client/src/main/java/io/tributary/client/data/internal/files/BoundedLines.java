@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -8,7 +8,7 @@ import java.io.Reader;
  * Lines of a file, none held beyond a bound: {@code BufferedReader} would hold a file without line
  * breaks whole. A line ends with a line feed, a carriage return, or both.
  */
-final class BoundedLines implements Closeable {
+public final class BoundedLines implements Closeable {
   private static final int BUFFER = 8 * 1024;
 
   private final Reader in;
@@ -20,13 +20,13 @@ final class BoundedLines implements Closeable {
   private boolean tooLong;
   private boolean returned; // the last line ended with a carriage return
 
-  BoundedLines(Reader in, int maxChars) {
+  public BoundedLines(Reader in, int maxChars) {
     this.in = in;
     this.maxChars = maxChars;
   }
 
   /** The next line, cut off at the bound; null after the last. */
-  String next() throws IOException {
+  public String next() throws IOException {
     line.setLength(0);
     tooLong = false;
     boolean any = false;
@@ -51,7 +51,7 @@ final class BoundedLines implements Closeable {
   }
 
   /** Whether the last line was longer than the bound. */
-  boolean tooLong() {
+  public boolean tooLong() {
     return tooLong;
   }
 

@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import static io.tributary.client.data.Readings.csv;
 import static io.tributary.client.data.Readings.problems;
@@ -8,6 +8,11 @@ import static io.tributary.client.data.Readings.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataReader;
+import io.tributary.client.data.DataReading;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Readings;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Path;
 import java.util.List;

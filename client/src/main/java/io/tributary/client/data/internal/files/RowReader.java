@@ -1,5 +1,11 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.FileLayout;
+import io.tributary.client.data.Rows;
+import io.tributary.client.data.TextEncoding;
 import io.tributary.common.config.OneLine;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -21,7 +27,7 @@ import java.util.Map;
  *                                    BinaryRows ─┘
  * </pre>
  */
-final class RowReader {
+public final class RowReader {
   /** With fewer delimiters in it, a quoted cell that looks like rows may well be a text. */
   private static final int TELLING_DELIMITERS = 5;
 
@@ -34,7 +40,8 @@ final class RowReader {
   private boolean warnedOfEncoding;
 
   /** A reader that tells {@code bad} what is wrong with a row, and goes on with the next. */
-  RowReader(DataSource source, DataLimits limits, DataProblems warnings, Rows.Sink<String> bad) {
+  public RowReader(
+      DataSource source, DataLimits limits, DataProblems warnings, Rows.Sink<String> bad) {
     this.source = source;
     this.limits = limits;
     this.warnings = warnings;
@@ -42,26 +49,26 @@ final class RowReader {
   }
 
   /** Reports a row that its reader cannot use. */
-  void refuse(Path file, long line, String problem) throws IOException {
+  public void refuse(Path file, long line, String problem) throws IOException {
     bad.row(file, line, problem);
   }
 
   /** Of the files that were read. */
-  List<FileLayout> layouts() {
+  public List<FileLayout> layouts() {
     return List.copyOf(layouts.values());
   }
 
-  FileLayout layout(Path file) {
+  public FileLayout layout(Path file) {
     return layouts.get(file);
   }
 
   /** Whether the file stores this cell of the current row as a number. */
-  boolean storesNumber(int column) {
+  public boolean storesNumber(int column) {
     return numbers != null && numbers.get(column);
   }
 
   /** The characters of a file that is no table. */
-  Reader text(Path file, String format) throws IOException {
+  public Reader text(Path file, String format) throws IOException {
     BinaryRows.requireText(file, source);
     TextEncoding encoding = encoding(file);
     layouts.put(
@@ -73,7 +80,7 @@ final class RowReader {
    * Reads JSON Lines, or the list in a .json file. A sink refuses a row by {@link
    * BadTextException}.
    */
-  void objects(Path file, Rows.Sink<Map<String, JsonRows.Value>> sink) throws IOException {
+  public void objects(Path file, Rows.Sink<Map<String, JsonRows.Value>> sink) throws IOException {
     JsonRows rows = new JsonRows(limits, bad);
     if (FileFormats.isJson(file) && beginsList(file)) {
       rows.readList(file, text(file, "JSON list"), sink);
@@ -93,12 +100,12 @@ final class RowReader {
   }
 
   /** Reads the sentences of a CoNLL file. */
-  void sentences(Path file, Rows.Sink<AnnotatedText> sink) throws IOException {
+  public void sentences(Path file, Rows.Sink<AnnotatedText> sink) throws IOException {
     new ConllRows(file, limits, bad, sink).read(text(file, "CoNLL"), source, warnings);
   }
 
   /** Reads CSV or a binary table, whichever the file holds. */
-  void cells(Path file, Rows.Header header) throws IOException {
+  public void cells(Path file, Rows.Header header) throws IOException {
     try (BinaryRows binary = BinaryRows.open(file, source).orElse(null)) {
       if (binary != null) {
         TableHead head = new TableHead(binary, source, binary.isSheet());
@@ -197,7 +204,7 @@ final class RowReader {
   }
 
   /** Cut, or filled up with empty cells. */
-  static String[] fitted(String[] cells, int width) {
+  public static String[] fitted(String[] cells, int width) {
     if (cells.length == width) {
       return cells;
     }
@@ -246,7 +253,7 @@ final class RowReader {
     return false;
   }
 
-  void requireColumns(int count) throws BadTextException {
+  public void requireColumns(int count) throws BadTextException {
     if (count > limits.maxColumns()) {
       throw new BadTextException(
           "has " + count + " columns but the bound is " + limits.maxColumns() + ": export fewer");

@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -20,7 +21,7 @@ import java.util.Locale;
  * <p>The mark that some programs write at the beginning of a file is left out, and one that says
  * another encoding is an error.
  */
-final class DecodingReader extends Reader {
+public final class DecodingReader extends Reader {
   private static final int BUFFER = 16 * 1024;
   private static final char BYTE_ORDER_MARK = '\uFEFF';
 
@@ -146,7 +147,7 @@ final class DecodingReader extends Reader {
     in.close();
   }
 
-  static Charset charset(TextEncoding encoding) {
+  public static Charset charset(TextEncoding encoding) {
     return switch (encoding) {
       case UTF_8, AUTO -> StandardCharsets.UTF_8;
       case ISO_8859_1 -> StandardCharsets.ISO_8859_1;

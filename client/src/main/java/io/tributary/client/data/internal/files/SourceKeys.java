@@ -1,5 +1,7 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
@@ -8,11 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Interprets the keys of a {@link DataSource}, and supplies those that it leaves out. */
-final class SourceKeys {
+public final class SourceKeys {
   private SourceKeys() {}
 
   /** The format of one of its files by its ending, or by its tabs if it is the only one. */
-  static DataFormat formatOf(DataSource source, Path file) {
+  public static DataFormat formatOf(DataSource source, Path file) {
     DataFormat found = FileFormats.ofFile(file);
     return found == DataFormat.TEXT
             && file.equals(location(source))
@@ -22,7 +24,7 @@ final class SourceKeys {
   }
 
   /** The markers that {@link DataSource#missingValues} adds. */
-  static Vocabulary statedMissing(DataSource source) {
+  public static Vocabulary statedMissing(DataSource source) {
     return Vocabulary.ofValues(source.missingValues() == null ? List.of() : source.missingValues());
   }
 
@@ -31,7 +33,7 @@ final class SourceKeys {
    *
    * @throws UserErrorException if the keys do not fit it
    */
-  static DataSource completed(DataSource source) {
+  public static DataSource completed(DataSource source) {
     if (source.format() != null) {
       return source;
     }
@@ -48,12 +50,12 @@ final class SourceKeys {
   }
 
   /** The source's path as a {@link Path}. */
-  static Path location(DataSource source) {
+  public static Path location(DataSource source) {
     return Path.of(source.path());
   }
 
   /** The job's name for a tag, which is mapped whole or by its entity type. */
-  static String tagFor(DataSource source, String own) {
+  public static String tagFor(DataSource source, String own) {
     Tag tag = Tag.of(own);
     if (!source.labelFor(own).equals(own) || !own.endsWith(tag.type())) {
       return source.labelFor(own);
@@ -73,7 +75,7 @@ final class SourceKeys {
   }
 
   /** Whether the first row names the columns. */
-  static boolean hasHeader(DataSource source) {
+  public static boolean hasHeader(DataSource source) {
     return source.header() == null || source.header();
   }
 }

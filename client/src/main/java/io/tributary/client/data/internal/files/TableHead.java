@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import java.io.IOException;

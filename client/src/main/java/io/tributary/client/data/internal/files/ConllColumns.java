@@ -1,5 +1,7 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.TextEncoding;
 import io.tributary.common.tags.Tag;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,7 +22,8 @@ import java.util.stream.Stream;
  * @param numbered whether the first column counts the words
  * @param candidates the columns that look like entity tags
  */
-record ConllColumns(int width, int word, int tag, boolean numbered, List<Integer> candidates) {
+public record ConllColumns(
+    int width, int word, int tag, boolean numbered, List<Integer> candidates) {
   /** So many characters at the beginning of a file decide. */
   static final int SAMPLE = 1 << 16;
 
@@ -116,7 +119,7 @@ record ConllColumns(int width, int word, int tag, boolean numbered, List<Integer
    * Whether a file of any ending plainly is CoNLL: sentences between empty lines, and a tag on each
    * line.
    */
-  static boolean isEvident(Path file) {
+  public static boolean isEvident(Path file) {
     try (InputStream in = UnpackedBytes.of(file)) {
       byte[] head = in.readNBytes(SAMPLE);
       String sample =

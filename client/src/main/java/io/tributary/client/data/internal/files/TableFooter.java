@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
  * Gives the rows of a file without its footer: a stated number of rows, or else the totals and
  * notes at its end, and subtotals.
  */
-final class TableFooter implements RawRow.Source {
-  static final String LEFT_OUT =
+public final class TableFooter implements RawRow.Source {
+  public static final String LEFT_OUT =
       " left out: to keep all rows as data, state data.footer-rows: 0 (--footer-rows 0)";
 
   private static final int MOST_DETECTED_ROWS = 12;

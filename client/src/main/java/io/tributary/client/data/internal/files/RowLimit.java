@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import java.io.FilterReader;
 import java.io.IOException;

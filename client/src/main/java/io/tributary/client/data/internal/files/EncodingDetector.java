@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -14,7 +15,7 @@ import java.util.Optional;
  * Finds a file's encoding. Windows-1252 is taken only if no line beyond ASCII looks like UTF-8, so
  * one damaged line is an error and never changes how the others are read.
  */
-final class EncodingDetector {
+public final class EncodingDetector {
   private static final int BUFFER = 16 << 10;
 
   /** Western words seldom have so many letters beyond ASCII in a row; other scripts mostly do. */
@@ -36,7 +37,7 @@ final class EncodingDetector {
   private EncodingDetector() {}
 
   /** The stated encoding, or else the detected one. */
-  static TextEncoding of(Path file, TextEncoding stated, long maxBytes) throws IOException {
+  public static TextEncoding of(Path file, TextEncoding stated, long maxBytes) throws IOException {
     if (Files.size(file) > maxBytes) {
       throw DecodingReader.tooLarge(maxBytes);
     }

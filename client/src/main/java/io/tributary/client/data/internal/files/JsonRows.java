@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonFactoryBuilder;
@@ -11,6 +11,8 @@ import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
@@ -24,7 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Parses JSON Lines, and lists of objects. A bad row is reported, and the next one is read. */
-final class JsonRows {
+public final class JsonRows {
   private static final int MAX_NESTING = 32;
   private static final int MAX_NUMBER_CHARS = 64;
   private static final int MAX_NAME_CHARS = 1_000;
@@ -33,9 +35,9 @@ final class JsonRows {
       Json.MAPPER.reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
   /** What a key of a JSON object holds; a list or an object has a tree in place of a text. */
-  record Value(JsonToken kind, String text, JsonNode tree) {
+  public record Value(JsonToken kind, String text, JsonNode tree) {
     /** As a cell of a table. */
-    String cell() {
+    public String cell() {
       return kind == JsonToken.VALUE_NULL
           ? ""
           : Objects.requireNonNullElse(text, "(a list or an object)");
@@ -185,7 +187,7 @@ final class JsonRows {
   }
 
   /** What an object holds under a key, however that is spelled; or null. */
-  static Value value(Map<String, Value> object, String key) {
+  public static Value value(Map<String, Value> object, String key) {
     if (object.containsKey(key)) {
       return object.get(key);
     }

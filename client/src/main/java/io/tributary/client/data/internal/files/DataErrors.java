@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the errors that all readers of data share. */
-final class DataErrors {
+public final class DataErrors {
 
   private static final int SHOWN_COLUMNS = 20;
 
@@ -18,12 +18,12 @@ final class DataErrors {
 
   private DataErrors() {}
 
-  static UserErrorException failed(String message, @Nullable Exception cause) {
+  public static UserErrorException failed(String message, @Nullable Exception cause) {
     return new UserErrorException(Kind.FAILED, message, cause);
   }
 
   /** The first of some names, for a message. */
-  static String shown(Collection<String> names) {
+  public static String shown(Collection<String> names) {
     return names.stream()
             .limit(SHOWN_COLUMNS)
             .map(name -> OneLine.of(name, SHOWN_CHARS))
@@ -31,7 +31,7 @@ final class DataErrors {
         + (names.size() > SHOWN_COLUMNS ? ", …" : "");
   }
 
-  static UserErrorException unreadable(Path path, IOException cause) {
+  public static UserErrorException unreadable(Path path, IOException cause) {
     return new UserErrorException(
         Kind.FAILED,
         "cannot read data " + path + " (" + cause + "): check that it is there and readable",

@@ -1,5 +1,8 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.formats.BinaryTables;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,7 +13,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /** Tells a file's format from its name, or from its first bytes. */
-final class FileFormats {
+public final class FileFormats {
   private FileFormats() {}
 
   /** Whether a directory has CoNLL files at its top, and nothing else. */
@@ -27,12 +30,12 @@ final class FileFormats {
   }
 
   /** Whether a file is named as JSON, which may be JSON Lines or one list. */
-  static boolean isJson(Path file) {
+  public static boolean isJson(Path file) {
     return file.toString().matches("(?is).*\\.json(\\.gz)?");
   }
 
   /** The format that a file's ending stands for, pictures aside. */
-  static DataFormat ofFile(Path file) {
+  public static DataFormat ofFile(Path file) {
     String ending = ending(Path.of(file.toString().replaceFirst("(?i)\\.gz$", "")));
     return switch (ending) {
       case "csv", "tsv" -> DataFormat.CSV;
@@ -66,13 +69,13 @@ final class FileFormats {
   }
 
   /** What follows the last dot of a file's name, in lower case; empty without a dot. */
-  static String ending(Path file) {
+  public static String ending(Path file) {
     String name = String.valueOf(file.getFileName());
     int dot = name.lastIndexOf('.');
     return dot < 0 ? "" : name.substring(dot + 1).toLowerCase(Locale.ROOT);
   }
 
-  static boolean hasRows(DataFormat format) {
+  public static boolean hasRows(DataFormat format) {
     return format == DataFormat.CSV || format == DataFormat.JSON_LINES;
   }
 }

@@ -1,13 +1,14 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataReader;
 import java.io.IOException;
 
 /** A file, or the rest of one, that cannot be made sense of; {@link DataReader} reports it. */
-final class BadTextException extends IOException {
+public final class BadTextException extends IOException {
   private static final long serialVersionUID = 1L;
 
   /** Says what is wrong and what to do. */
-  BadTextException(String message) {
+  public BadTextException(String message) {
     super(message);
   }
 }

@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -13,9 +13,9 @@ import java.util.OptionalInt;
  * Finds what is not text in bytes that should be UTF-8, and where: a Latin-1 file trained on as
  * bytes would spoil a model without any other sign.
  */
-final class Utf8Check {
+public final class Utf8Check {
   /** Length of the mark that some programs write at the beginning. */
-  static final int MARK_BYTES = 3;
+  public static final int MARK_BYTES = 3;
 
   private static final int DECODE_CHARS = 8192;
 
@@ -26,7 +26,7 @@ final class Utf8Check {
    *
    * @throws BadTextException naming the first byte that is not
    */
-  static void requireText(ByteBuffer text) throws BadTextException {
+  public static void requireText(ByteBuffer text) throws BadTextException {
     OptionalInt malformed = malformedOffset(text);
     if (malformed.isPresent()) {
       int offset = malformed.getAsInt();
@@ -47,7 +47,7 @@ final class Utf8Check {
   }
 
   /** Whether a text begins with UTF-8's byte-order mark. */
-  static boolean startsWithMark(byte[] text, int start, int end) {
+  public static boolean startsWithMark(byte[] text, int start, int end) {
     return end - start >= MARK_BYTES
         && text[start] == (byte) 0xEF
         && text[start + 1] == (byte) 0xBB
@@ -55,7 +55,7 @@ final class Utf8Check {
   }
 
   /** Where the first malformed sequence starts, from the text's position; empty if none does. */
-  static OptionalInt malformedOffset(ByteBuffer text) {
+  public static OptionalInt malformedOffset(ByteBuffer text) {
     CharsetDecoder decoder =
         StandardCharsets.UTF_8
             .newDecoder()

@@ -1,23 +1,24 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Collects what is wrong while data is read: the first of them in words, the others as a count. */
-final class DataProblems {
+public final class DataProblems {
   private final int most;
   private final List<DataProblem> kept = new ArrayList<>();
   private long leftOut;
   private boolean unreadable;
 
-  DataProblems(int most) {
+  public DataProblems(int most) {
     this.most = most;
   }
 
   /** The site cannot start with this. */
-  void unreadable(Path file, Long line, String message) {
+  public void unreadable(Path file, Long line, String message) {
     if (!unreadable
         && !kept.isEmpty()
         && kept.size() == most) { // warnings must not hide the only error
@@ -29,7 +30,7 @@ final class DataProblems {
   }
 
   /** The site's owner should know this. */
-  void warn(Path file, String message) {
+  public void warn(Path file, String message) {
     warn(file, null, message);
   }
 
@@ -46,17 +47,17 @@ final class DataProblems {
   }
 
   /** In the order in which they were found. */
-  List<DataProblem> kept() {
+  public List<DataProblem> kept() {
     return List.copyOf(kept);
   }
 
   /** How many more there were. */
-  long leftOut() {
+  public long leftOut() {
     return leftOut;
   }
 
   /** Whether any of them keeps the site from starting, kept or not. */
-  boolean anyUnreadable() {
+  public boolean anyUnreadable() {
     return unreadable;
   }
 }

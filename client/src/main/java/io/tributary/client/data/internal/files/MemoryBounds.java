@@ -1,21 +1,23 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
+
+import io.tributary.client.data.DataLimits;
 
 /** Says how much of a site's data may be held in memory. */
-final class MemoryBounds {
+public final class MemoryBounds {
 
   /** Texts may take one part of so many of the heap: models and updates need the rest. */
   static final int HEAP_SHARE = 4;
 
   /** Heap that a text takes beside its bytes, in each of the two forms that a site holds. */
-  static final int BYTES_A_TEXT = 64;
+  public static final int BYTES_A_TEXT = 64;
 
   /** More than there are human genes. */
-  static final int MAX_COLUMNS = 100_000;
+  public static final int MAX_COLUMNS = 100_000;
 
   private MemoryBounds() {}
 
   /** Bytes of texts that fit into this heap. */
-  static long room(DataLimits limits) {
+  public static long room(DataLimits limits) {
     return limits.heapBytes() / HEAP_SHARE;
   }
 }

@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import io.tributary.common.config.OneLine;
 import java.io.EOFException;
@@ -11,7 +11,7 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /** The bytes in a gzip file, within a bound on how far they expand. */
-final class UnpackedBytes extends FilterInputStream {
+public final class UnpackedBytes extends FilterInputStream {
   private static final int BUFFER = 64 << 10;
   private static final long ALWAYS_READ_BYTES = 64L << 20;
 
@@ -40,14 +40,14 @@ final class UnpackedBytes extends FilterInputStream {
     this.gzip = gzip;
   }
 
-  static boolean isGzip(Path file) throws IOException {
+  public static boolean isGzip(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       return in.read() == 0x1f && in.read() == 0x8b;
     }
   }
 
   /** A file's content, with or without gzip. */
-  static InputStream of(Path file) throws IOException {
+  public static InputStream of(Path file) throws IOException {
     boolean packed = isGzip(file);
     InputStream in = Files.newInputStream(file);
     try {

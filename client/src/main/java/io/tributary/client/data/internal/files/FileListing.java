@@ -1,5 +1,7 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataLimits;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import java.io.IOException;
@@ -19,7 +21,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Lists a site's files in the order that {@link DataFiles} describes, within the limits. */
-final class FileListing {
+public final class FileListing {
 
   private static final Pattern LITTER =
       Pattern.compile(
@@ -27,7 +29,7 @@ final class FileListing {
 
   private FileListing() {}
 
-  static List<Path> at(Path path, DataLimits limits) {
+  public static List<Path> at(Path path, DataLimits limits) {
     Objects.requireNonNull(path, "path");
     if (!Files.exists(path)) {
       throw new UserErrorException(
@@ -45,7 +47,7 @@ final class FileListing {
   }
 
   /** The folder of a data directory that a file lies in, at any depth; null if it lies in none. */
-  static @Nullable String folder(Path directory, Path file) {
+  public static @Nullable String folder(Path directory, Path file) {
     Path within = directory.relativize(file); // empty for a file that is the data path itself
     return within.getNameCount() < 2 ? null : within.getName(0).toString();
   }
@@ -69,7 +71,7 @@ final class FileListing {
     return directory.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
   }
 
-  static boolean hidden(Path path) {
+  public static boolean hidden(Path path) {
     Path name = path.getFileName();
     return name != null && LITTER.matcher(name.toString()).matches();
   }

@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataSource;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;

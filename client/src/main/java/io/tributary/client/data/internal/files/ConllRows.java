@@ -1,5 +1,10 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Markup;
+import io.tributary.client.data.Rows;
 import io.tributary.common.model.Span;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -12,7 +17,7 @@ import java.util.List;
  * Reads a CoNLL file: a word and its tag on each line, and an empty line after each sentence. A
  * sentence with a bad line is reported and left out.
  */
-final class ConllRows {
+public final class ConllRows {
   private final Path file;
   private final DataLimits limits;
   private final Rows.Sink<String> bad;
@@ -25,14 +30,15 @@ final class ConllRows {
   private long characters;
   private boolean broken;
 
-  ConllRows(Path file, DataLimits limits, Rows.Sink<String> bad, Rows.Sink<AnnotatedText> sink) {
+  public ConllRows(
+      Path file, DataLimits limits, Rows.Sink<String> bad, Rows.Sink<AnnotatedText> sink) {
     this.file = file;
     this.limits = limits;
     this.bad = bad;
     this.sink = sink;
   }
 
-  void read(Reader text, DataSource source, DataProblems warnings) throws IOException {
+  public void read(Reader text, DataSource source, DataProblems warnings) throws IOException {
     BufferedReader in = new BufferedReader(text);
     try (BoundedLines lines = new BoundedLines(in, limits.maxRowChars())) {
       ConllColumns columns = ConllColumns.of(sample(in), source);
@@ -105,7 +111,7 @@ final class ConllRows {
   }
 
   /** Of words and as many tags. */
-  static AnnotatedText ofWords(List<String> words, List<String> tags) {
+  public static AnnotatedText ofWords(List<String> words, List<String> tags) {
     List<Span> spans = new ArrayList<>();
     int start = 0;
     for (int i = 0; i < words.size(); i++) {

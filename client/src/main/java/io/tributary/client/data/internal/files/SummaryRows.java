@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.files;
 
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.Numeral;
