@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.tables.ColumnEntries;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;

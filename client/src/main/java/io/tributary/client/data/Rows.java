@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.tables.TableFiles;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;

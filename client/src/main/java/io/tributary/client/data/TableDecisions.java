@@ -2,6 +2,8 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.internal.files.TableFooter;
+import io.tributary.client.data.internal.tables.NumberStyles;
+import io.tributary.client.data.internal.tables.TableFiles;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.KebabCase;

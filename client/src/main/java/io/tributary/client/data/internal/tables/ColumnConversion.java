@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.model.Feature;
 import java.util.HashMap;
@@ -10,9 +11,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the cells of one of a site's columns into a job's numbers and categories. Immutable. */
-final class ColumnConversion {
+public final class ColumnConversion {
   /** What a cell becomes if its row is left out. */
-  static final float DROPPED = Float.NaN;
+  public static final float DROPPED = Float.NaN;
 
   /** What a cell becomes if the job cannot read it. */
   static final float UNKNOWN = Float.POSITIVE_INFINITY;
@@ -35,7 +36,7 @@ final class ColumnConversion {
    * @param cells null if the table has no such column
    * @param byRecord whether the table was read for a private job
    */
-  ColumnConversion(
+  public ColumnConversion(
       Feature feature,
       DataSource.Column here,
       int column,
@@ -100,21 +101,21 @@ final class ColumnConversion {
     }
   }
 
-  Feature feature() {
+  public Feature feature() {
     return feature;
   }
 
-  DataSource.Column here() {
+  public DataSource.Column here() {
     return here;
   }
 
   /** The index of the column in the table; −1 unless there is exactly one. */
-  int column() {
+  public int column() {
     return column;
   }
 
   /** The value that fills a missing one, or {@link #DROPPED}. */
-  float gap() {
+  public float gap() {
     return gap;
   }
 
@@ -134,11 +135,11 @@ final class ColumnConversion {
   }
 
   /** A number in the job's unit or a category's index; a gap is not filled yet. */
-  float value(int[] cells) {
+  public float value(int[] cells) {
     return value(cells[column]);
   }
 
-  float value(int cell) {
+  public float value(int cell) {
     int word = ColumnCells.wordOf(cell);
     if (word >= 0) {
       return byWord[word];
@@ -149,7 +150,7 @@ final class ColumnConversion {
   }
 
   /** The same with all digits, in an exact table. */
-  double exactValue(int[] cells, DoubleSupplier exactNumber) {
+  public double exactValue(int[] cells, DoubleSupplier exactNumber) {
     float value = value(cells);
     if (feature.categorical() || !Float.isFinite(value)) {
       return value;
@@ -162,7 +163,7 @@ final class ColumnConversion {
   }
 
   /** Whether the job does not expect a number: beyond its range, or four deviations. */
-  boolean isOutside(float value) {
+  public boolean isOutside(float value) {
     if (feature.range() != null) {
       return value < feature.range().get(0).floatValue()
           || value > feature.range().get(1).floatValue();

@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.NumberSurvey;
 import io.tributary.client.data.cells.Numeral;
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
  * The style of the numbers in each column of each file of a table, found while the table is first
  * read.
  */
-final class NumberStyles {
+public final class NumberStyles {
   private final TableFiles files;
   private final Map<Path, NumberStyle[]> styles = new HashMap<>();
   private final Map<Integer, Example> doubts = new HashMap<>();
@@ -27,12 +28,12 @@ final class NumberStyles {
   /** The first ambiguous cell of a column, and the style in which it is read. */
   record Example(Path file, long line, String text, NumberStyle style) {}
 
-  NumberStyles(TableFiles files) {
+  public NumberStyles(TableFiles files) {
     this.files = files;
   }
 
   /** Ends the file before, and gives what counts the cells of the next, by column. */
-  NumberSurvey[] begin(Path next, int columns) {
+  public NumberSurvey[] begin(Path next, int columns) {
     end();
     file = next;
     surveys = Stream.generate(NumberSurvey::new).limit(columns).toArray(NumberSurvey[]::new);
@@ -40,7 +41,7 @@ final class NumberStyles {
   }
 
   /** Decides on the file that was read last. */
-  void end() {
+  public void end() {
     if (surveys == null) {
       return;
     }
@@ -74,11 +75,11 @@ final class NumberStyles {
   }
 
   /** Whether the first reading, which took each cell by itself, got one wrong. */
-  boolean changesCells() {
+  public boolean changesCells() {
     return changesCells;
   }
 
-  NumberStyle of(Path in, int column) {
+  public NumberStyle of(Path in, int column) {
     NumberStyle[] found = styles.get(in);
     if (found == null || column >= found.length) {
       throw DataErrors.failed(in + " has changed while it was read: try again", null);
@@ -87,12 +88,12 @@ final class NumberStyles {
   }
 
   /** The styles of a column in all files. */
-  Stream<NumberStyle> of(int column) {
+  public Stream<NumberStyle> of(int column) {
     return styles.values().stream().map(found -> found[column]).distinct().sorted();
   }
 
   /** What is uncertain in a column, if a job reads it as numbers under this name. */
-  Optional<DataProblem> doubt(int column, String name, String jobName) {
+  public Optional<DataProblem> doubt(int column, String name, String jobName) {
     return Optional.ofNullable(doubts.get(column))
         .map(
             example -> {
@@ -114,12 +115,12 @@ final class NumberStyles {
             });
   }
 
-  boolean dependsOnOtherRows(int column) {
+  public boolean dependsOnOtherRows(int column) {
     return dependent.containsKey(column);
   }
 
   /** A warning if a private job, which takes each cell by itself, would read a column otherwise. */
-  Optional<DataProblem> dependence(int column, String name, String jobName) {
+  public Optional<DataProblem> dependence(int column, String name, String jobName) {
     return Optional.ofNullable(dependent.get(column))
         .map(
             example ->

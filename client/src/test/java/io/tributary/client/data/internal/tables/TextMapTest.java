@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DateOrder;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.NumberSurvey;
 import io.tributary.client.data.cells.Numeral;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
  * Turns the cells of one column into four bytes each: the index of one of its first spellings, or
  * else a number.
  */
-final class ColumnCells {
+public final class ColumnCells {
   /** The cell of spelling 0. From here on the bits of a float are no number. */
   private static final int FIRST_WORD = 0x7FC00000;
 
@@ -38,14 +39,14 @@ final class ColumnCells {
   private boolean complete = true;
 
   /** How many spellings the columns of one table may keep. */
-  static final class Room {
+  public static final class Room {
     private static final int OF_A_COLUMN = 4 * Feature.MAX_VALUES;
     private static final int OF_ALL = 500_000;
 
     private final int share;
     private int spare = OF_ALL / 10; // for the few categories among thousands of numeric columns
 
-    Room(int width) {
+    public Room(int width) {
       share = Math.min(OF_A_COLUMN, OF_ALL / width);
     }
 
@@ -73,7 +74,7 @@ final class ColumnCells {
     private long count;
   }
 
-  ColumnCells(Room room, Vocabulary statedMissing, Boolean decimalComma, DateOrder dates) {
+  public ColumnCells(Room room, Vocabulary statedMissing, Boolean decimalComma, DateOrder dates) {
     this.room = room;
     this.statedMissing = statedMissing;
     this.dates = dates;
@@ -83,7 +84,7 @@ final class ColumnCells {
   }
 
   /** Keeps only the spellings of these values, by their {@link Words#valueKey}. */
-  void keepOnly(Set<String> keys) {
+  public void keepOnly(Set<String> keys) {
     known = keys;
   }
 
@@ -91,7 +92,7 @@ final class ColumnCells {
    * Unless the site states a style, the next cells have this one, and the survey, if any, counts
    * them.
    */
-  void beginFile(NumberStyle found, NumberSurvey counting) {
+  public void beginFile(NumberStyle found, NumberSurvey counting) {
     if (stated == null && dates == null) {
       style = found;
       survey = counting;
@@ -99,7 +100,7 @@ final class ColumnCells {
   }
 
   /** The four bytes of a stripped cell. */
-  int add(String text, boolean storedAsNumber, long line) {
+  public int add(String text, boolean storedAsNumber, long line) {
     NumberStyle used = storedAsNumber ? NumberStyle.BY_CELL : style;
     Spelling spelling = byText.get(text);
     while (spelling != null && spelling.style != used && spelling.numeral.isNumber()) {
@@ -147,7 +148,7 @@ final class ColumnCells {
   /**
    * What a float lacks of the number that was added last: the difference of their bits as doubles.
    */
-  int lastRemainder() {
+  public int lastRemainder() {
     double rounded = (float) lastNumber;
     return Math.abs(rounded) >= Float.MIN_NORMAL
         ? (int) (Double.doubleToRawLongBits(lastNumber) - Double.doubleToRawLongBits(rounded))
@@ -167,12 +168,12 @@ final class ColumnCells {
   }
 
   /** Which spelling a cell is; −1 if it is a float, infinite for a word that was not kept. */
-  static int wordOf(int cell) {
+  public static int wordOf(int cell) {
     return cell >= FIRST_WORD ? cell - FIRST_WORD : -1;
   }
 
   /** The spellings, by {@link #wordOf}. */
-  List<String> words() {
+  public List<String> words() {
     return spellings.stream().map(spelling -> spelling.text).toList();
   }
 
@@ -182,7 +183,7 @@ final class ColumnCells {
   }
 
   /** The number in a cell, or NaN. */
-  float number(int cell) {
+  public float number(int cell) {
     float number = wordOf(cell) < 0 ? Float.intBitsToFloat(cell) : numberOfWord(wordOf(cell));
     return Float.isFinite(number) ? number : Float.NaN;
   }
@@ -197,7 +198,7 @@ final class ColumnCells {
   }
 
   /** Whether a cell can have come from this text. */
-  boolean holds(int cell, String text) {
+  public boolean holds(int cell, String text) {
     if (wordOf(cell) >= 0) {
       return spellings.get(wordOf(cell)).text.equals(text);
     }
@@ -209,7 +210,7 @@ final class ColumnCells {
   }
 
   /** How often each spelling occurs, in their order: those of missing values, or the others. */
-  Map<String, Long> counts(boolean ofMissing) {
+  public Map<String, Long> counts(boolean ofMissing) {
     Map<String, Long> counts = new LinkedHashMap<>();
     spellings.stream()
         .filter(each -> each.missing == ofMissing)
@@ -217,23 +218,23 @@ final class ColumnCells {
     return counts;
   }
 
-  DoubleSummaryStatistics numbers() {
+  public DoubleSummaryStatistics numbers() {
     return numbers;
   }
 
-  long missing() {
+  public long missing() {
     return missing;
   }
 
-  boolean complete() {
+  public boolean complete() {
     return complete;
   }
 
-  Optional<NumberStyle> statedStyle() {
+  public Optional<NumberStyle> statedStyle() {
     return Optional.ofNullable(stated);
   }
 
-  Optional<DateOrder> dates() {
+  public Optional<DateOrder> dates() {
     return Optional.ofNullable(dates);
   }
 }

@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DateOrder;
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.util.regex.Matcher;

@@ -1,5 +1,11 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.FileLayout;
+import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
@@ -24,7 +30,7 @@ import java.util.stream.Stream;
  * Reads all files of a source, or its query, as one table with the columns of the first file. For
  * one reading.
  */
-final class TableFiles {
+public final class TableFiles {
   private final DataSource source;
   private final DataLimits limits;
   private final DataProblems warnings;
@@ -33,7 +39,7 @@ final class TableFiles {
   private Rows.Sink<String[]> sink;
   private IntPredicate storesNumber;
 
-  TableFiles(DataSource stated, DataLimits limits) {
+  public TableFiles(DataSource stated, DataLimits limits) {
     this.source = SourceKeys.completed(stated);
     this.limits = limits;
     this.warnings = new DataProblems(limits.maxProblems());
@@ -49,7 +55,7 @@ final class TableFiles {
   }
 
   /** See {@link Rows#ofTable}. */
-  void read(Rows.Header header) {
+  public void read(Rows.Header header) {
     if (source.database() != null) {
       DatabaseQuery.read(source.database(), SourceKeys.location(source), limits, header);
       return;
@@ -142,11 +148,11 @@ final class TableFiles {
   /**
    * Whether the file stores this cell of the current row as a number, which no style applies to.
    */
-  boolean storesNumber(int column) {
+  public boolean storesNumber(int column) {
     return storesNumber.test(column);
   }
 
-  List<FileLayout> layouts() {
+  public List<FileLayout> layouts() {
     return reader.layouts();
   }
 
@@ -156,7 +162,7 @@ final class TableFiles {
     return source.format() == DataFormat.JSON_LINES || ",".equals(delimiter);
   }
 
-  List<DataProblem> warnings() {
+  public List<DataProblem> warnings() {
     return warnings.kept();
   }
 }

@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
 import java.util.HashMap;
 import java.util.Map;

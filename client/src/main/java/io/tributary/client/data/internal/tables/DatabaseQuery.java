@@ -1,5 +1,8 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.Database;
+import io.tributary.client.data.Rows;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.Checks;
@@ -41,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** Runs a site's query on its {@link Database}, read-only and within the time limit. */
-final class DatabaseQuery {
+public final class DatabaseQuery {
 
   private static final int FETCHED_ROWS = 4_096;
 
@@ -183,7 +186,7 @@ final class DatabaseQuery {
   }
 
   /** What the driver is told beside the URL. */
-  static Properties settings(Database database, String password) {
+  public static Properties settings(Database database, String password) {
     Properties settings = new Properties();
     Optional.ofNullable(database.user()).ifPresent(name -> settings.setProperty("user", name));
     if (!password.isEmpty()) {

@@ -1,6 +1,10 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.DateOrder;
+import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
@@ -25,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Counts what one of a job's columns holds in a site's table, says what is wrong with it, and
  * proposes the entry of {@code data.columns} that would mend it.
  */
-final class ColumnFindings {
+public final class ColumnFindings {
 
   private static final int MAX_NAMED_VALUES = 20;
 
@@ -53,7 +57,7 @@ final class ColumnFindings {
    * @param ambiguous whether two columns of the table have the name
    * @param mistyping what to report if the site's entry for the column has a typing error
    */
-  ColumnFindings(
+  public ColumnFindings(
       Table table,
       ColumnConversion conversion,
       boolean isLabel,
@@ -69,36 +73,36 @@ final class ColumnFindings {
     this.mistyping = mistyping;
   }
 
-  Feature feature() {
+  public Feature feature() {
     return feature;
   }
 
-  boolean isMissing() {
+  public boolean isMissing() {
     return column < 0;
   }
 
   /** The number of cells that the job cannot read, or would read wrongly. */
-  long unreadableCells() {
+  public long unreadableCells() {
     return isMisread() ? numbers : unknown;
   }
 
   /** Whether enough numbers point to another unit that a coordinator may hear of it. */
-  boolean reportsOtherUnit() {
+  public boolean reportsOtherUnit() {
     return hasOtherUnit() && outside >= SiteCheck.LEAST_COUNT;
   }
 
   /** Whether this is a numeric feature that the site does not scale itself. */
-  boolean isScaledByJob() {
+  public boolean isScaledByJob() {
     return !isLabel && !feature.categorical() && feature.scale() == null;
   }
 
   /** The distance from the smallest number to the largest, after the job's scaling. */
-  double scaledRange() {
+  public double scaledRange() {
     return (most - least) / feature.spread();
   }
 
   /** Whether there is something for {@link #proposal} to mend. */
-  boolean needsEntry() {
+  public boolean needsEntry() {
     return (column < 0 || unknown > 0 || hasOtherUnit()) && !isMistyped() && !isMisread();
   }
 
@@ -107,7 +111,7 @@ final class ColumnFindings {
   }
 
   /** Counts what a row has here, and says whether that can be used. */
-  boolean count(int row, int[] cells) {
+  public boolean count(int row, int[] cells) {
     if (column < 0) {
       return false;
     }
@@ -169,7 +173,7 @@ final class ColumnFindings {
   }
 
   /** Adds the findings. For a missing column, it suggests one of the {@code unread} names. */
-  void addProblems(List<DataProblem> problems, boolean withDropped, List<String> unread) {
+  public void addProblems(List<DataProblem> problems, boolean withDropped, List<String> unread) {
     if (mistyping != null) {
       problems.add(mistyping);
     }
@@ -274,7 +278,7 @@ final class ColumnFindings {
   }
 
   /** Its entry of {@code data.columns} with what would mend it; capitals are to be filled in. */
-  String proposal(List<String> unread) {
+  public String proposal(List<String> unread) {
     String name = column < 0 ? like(here.name(), unread).orElse("COLUMN") : here.name();
     Map<String, String> values = new TreeMap<>(here.values());
     List<String> gaps = new ArrayList<>(here.gaps());

@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
 import io.tributary.client.data.internal.files.DataErrors;
 import java.io.IOException;
@@ -15,7 +15,7 @@ import java.util.List;
  * Rows of four-byte cells. Those beyond a share of the heap lie in a temporary file that has no
  * name, so that it ends with the process.
  */
-final class CellStore {
+public final class CellStore {
   private static final int MAX_BLOCK_ROWS = 1_024;
   private static final int MAX_BLOCK_CELLS = 1 << 16;
 
@@ -28,7 +28,7 @@ final class CellStore {
   private RandomAccessFile spilled; // closed when this is collected
   private int rows;
 
-  CellStore(String path, int width, long roomBytes) {
+  public CellStore(String path, int width, long roomBytes) {
     this.path = path;
     this.width = width;
     blockRows =
@@ -37,7 +37,7 @@ final class CellStore {
     heldBlocks = roomBytes / blockRows / width / Integer.BYTES;
   }
 
-  void add(int[] cells) {
+  public void add(int[] cells) {
     if (offset(rows) == 0) {
       if (blocks.size() > heldBlocks) {
         spill(blocks.set(blocks.size() - 1, null));
@@ -71,14 +71,14 @@ final class CellStore {
     }
   }
 
-  int[] row(int row) {
+  public int[] row(int row) {
     int[] block = blocks.get(row >> shift);
     return block == null
         ? fromDisk(row, 0, width)
         : Arrays.copyOfRange(block, offset(row), offset(row) + width);
   }
 
-  int cell(int row, int column) {
+  public int cell(int row, int column) {
     int[] block = blocks.get(row >> shift);
     return block == null ? fromDisk(row, column, 1)[0] : block[offset(row) + column];
   }

@@ -1,5 +1,7 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.ClosestName;
 import java.util.ArrayList;
@@ -16,13 +18,13 @@ import java.util.stream.Stream;
  * The entries of {@code data.columns}, matched with a job's columns and a table's. A site's file
  * serves many jobs, so an entry may be unused.
  */
-final class ColumnEntries {
+public final class ColumnEntries {
   private final DataSource source;
   private final List<String> keys;
   private final Vocabulary entries;
   private final Vocabulary columns;
 
-  ColumnEntries(DataSource source, List<String> names) {
+  public ColumnEntries(DataSource source, List<String> names) {
     this.source = source;
     this.keys = source.columns() == null ? List.of() : List.copyOf(source.columns().keySet());
     this.entries = Vocabulary.ofNames(keys);
@@ -30,12 +32,12 @@ final class ColumnEntries {
   }
 
   /** See {@link Vocabulary#indexOf}. */
-  int indexOf(String name) {
+  public int indexOf(String name) {
     return columns.indexOf(name);
   }
 
   /** How a column of a job is written here; it has a name. */
-  DataSource.Column of(String jobName, boolean isLabel) {
+  public DataSource.Column of(String jobName, boolean isLabel) {
     int at = entries.indexOf(jobName);
     // Of a table with both t and T, the entry of one is not that of the other.
     boolean twin = at >= 0 && indexOf(jobName) >= 0 && indexOf(keys.get(at)) != indexOf(jobName);
@@ -64,7 +66,7 @@ final class ColumnEntries {
   }
 
   /** The entries that say how numbers or dates are written, by the table's columns. */
-  Map<Integer, DataSource.Column> formats() {
+  public Map<Integer, DataSource.Column> formats() {
     Map<Integer, DataSource.Column> formats = new HashMap<>();
     keys.stream()
         .filter(this::statesFormat)
@@ -76,7 +78,7 @@ final class ColumnEntries {
    * By a job's names that have no entry: an unused entry of nearly that name, which is about no
    * column at all.
    */
-  Map<String, String> mistyped(List<String> jobNames) {
+  public Map<String, String> mistyped(List<String> jobNames) {
     List<String> bare = jobNames.stream().filter(name -> !entries.contains(name)).toList();
     Map<String, String> mistyped = new TreeMap<>();
     for (String key : unused(jobNames)) {
@@ -88,7 +90,7 @@ final class ColumnEntries {
     return mistyped;
   }
 
-  static String mistyping(String jobName, String key) {
+  public static String mistyping(String jobName, String key) {
     return "data.columns has %s, which is a column of neither the job nor the table: did you mean %s? Rename or remove the entry"
         .formatted(key, jobName);
   }
@@ -102,7 +104,7 @@ final class ColumnEntries {
    * Warnings of the other unused entries, if their column is not there, or if the job may have
    * meant them.
    */
-  List<DataProblem> strays(List<String> jobNames) {
+  public List<DataProblem> strays(List<String> jobNames) {
     Set<String> mistyped = Set.copyOf(mistyped(jobNames).values());
     List<String> bare = jobNames.stream().filter(name -> !entries.contains(name)).toList();
     Set<Integer> read =
