@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.tables.ColumnEntries;

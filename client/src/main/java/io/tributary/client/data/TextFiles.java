@@ -1,6 +1,8 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
+import io.tributary.client.data.internal.conversations.ConversationRow;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.BinaryRows;
 import io.tributary.client.data.internal.files.DecodingReader;

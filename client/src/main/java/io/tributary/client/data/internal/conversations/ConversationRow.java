@@ -1,10 +1,12 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.conversations;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.tributary.client.data.ChatColumns;
+import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.JsonRows;
@@ -22,7 +24,7 @@ import java.util.stream.Collectors;
  * Finds the messages of one row. In a {@link TextDataset} they are one text, as JSON, whatever
  * shape the row had.
  */
-final class ConversationRow {
+public final class ConversationRow {
   private static final Map<String, Role> ROLES =
       Map.of(
           "system",
@@ -52,7 +54,8 @@ final class ConversationRow {
   }
 
   /** The text for the data set; empty if no message says anything. */
-  static String text(Map<String, JsonRows.Value> row, ChatColumns stated) throws BadTextException {
+  public static String text(Map<String, JsonRows.Value> row, ChatColumns stated)
+      throws BadTextException {
     ConversationRow read = new ConversationRow(row);
     read.addAll(
         ChatColumnNames.among(stated, row.keySet())

@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.conversations;
 
+import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.cells.Vocabulary;
 import java.util.Collection;
 import java.util.List;

@@ -1,9 +1,16 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.conversations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.chat.Conversations;
+import io.tributary.client.data.ChatColumns;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataReader;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.TextDatasets;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,12 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.conversations;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.tributary.client.data.ChatColumns;
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.formats.BinaryTables;
 import io.tributary.client.data.internal.files.BadTextException;
@@ -28,7 +34,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Tells files of conversations from tables and texts, and reads their rows. */
-final class ConversationFiles {
+public final class ConversationFiles {
   private static final int HEAD_BYTES = 64 << 10;
   private static final int SAMPLED_FILES = 3;
   private static final int SAMPLED_ROWS = 20;
@@ -51,7 +57,7 @@ final class ConversationFiles {
    * The source with its format and {@code data.chat}, if it states that key or plainly holds
    * conversations.
    */
-  static Optional<DataSource> detect(DataSource stated) {
+  public static Optional<DataSource> detect(DataSource stated) {
     if (Stream.of(
                 stated.text(),
                 stated.label(),
@@ -177,7 +183,7 @@ final class ConversationFiles {
   }
 
   /** Reads the rows of a file as objects, whatever its format. */
-  static void read(
+  public static void read(
       Path file, DataSource source, RowReader rows, Rows.Sink<Map<String, JsonRows.Value>> sink)
       throws IOException {
     String head = head(file);
