@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.JsonRows;
+import io.tributary.client.data.internal.texts.JsonTexts;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

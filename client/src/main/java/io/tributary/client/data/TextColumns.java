@@ -10,6 +10,7 @@ import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.training.examples.TextTokens;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.common.config.UserErrorException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.texts.TextRange;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -11,6 +11,8 @@ import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.texts.JsonTexts;
+import io.tributary.client.data.internal.texts.Markups;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;

@@ -2,6 +2,8 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.texts.TextEncoder;
+import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.SingleTexts;

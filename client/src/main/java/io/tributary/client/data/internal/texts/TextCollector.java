@@ -1,5 +1,10 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
+import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Markup;
+import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
@@ -34,7 +39,7 @@ import java.util.stream.Stream;
  * Gathers texts into a {@link TextDataset}, whatever shape they come in: checks each, maps its
  * label, counts, and keeps the bounds. What cannot be used is reported and left out.
  */
-final class TextCollector {
+public final class TextCollector {
   private static final int FIRST_BYTES = 8 * 1024;
 
   private static final int PIECE_CHARS = 8 * 1024;
@@ -64,7 +69,7 @@ final class TextCollector {
   private final List<Long> persons = new ArrayList<>();
   private final List<Long> personsOfEmpty = new ArrayList<>();
 
-  TextCollector(
+  public TextCollector(
       DataSource source,
       DataLimits limits,
       DataProblems problems,
@@ -102,7 +107,7 @@ final class TextCollector {
   }
 
   /** Makes room at once for so many bytes of texts, newlines between them included. */
-  void expect(long total) {
+  public void expect(long total) {
     if (total > limits.maxBytes()) {
       throw tooMuch(total + " bytes of text but the bound is " + limits.maxBytes());
     }
@@ -350,7 +355,7 @@ final class TextCollector {
   }
 
   /** The constructor of {@link TextDataset}, which is no part of the API. */
-  interface DatasetFactory {
+  public interface DatasetFactory {
     TextDataset create(
         Path source,
         byte[] bytes,
@@ -361,7 +366,7 @@ final class TextCollector {
   }
 
   /** What was gathered; null if there is no text. */
-  TextDataset dataset(DatasetFactory factory) {
+  public TextDataset dataset(DatasetFactory factory) {
     return texts.isEmpty()
         ? null
         : factory.create(
@@ -378,22 +383,22 @@ final class TextCollector {
   }
 
   /** Rows or files, empty and bad ones too. */
-  int rows() {
+  public int rows() {
     return rows;
   }
 
   /** Rows or files without a text. */
-  int emptyTexts() {
+  public int emptyTexts() {
     return emptyTexts - withoutLabel;
   }
 
   /** Texts that are left out because their label is missing. */
-  int withoutLabel() {
+  public int withoutLabel() {
     return withoutLabel;
   }
 
   /** Texts of each label, as this site calls it. */
-  Map<String, Integer> ownLabels() {
+  public Map<String, Integer> ownLabels() {
     return ownLabels;
   }
 }

@@ -1,4 +1,4 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.cells.Words;

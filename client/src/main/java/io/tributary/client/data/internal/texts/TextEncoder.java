@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
+import io.tributary.client.data.TextDataset;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.training.examples.TextTokens;
@@ -14,7 +15,7 @@ import java.util.List;
  * Turns a {@link TextDataset} into tokens, once. Each text is followed by the tokenizer's end
  * token, if it has one, so that a window over two texts shows where one ends.
  */
-final class TextEncoder {
+public final class TextEncoder {
   /** Characters encoded at once; a longer text is cut after a line or word near here. */
   private static final int PIECE = 1 << 20;
 
@@ -26,15 +27,15 @@ final class TextEncoder {
   private int[] ids = new int[1024];
   private int count;
 
-  TextEncoder(TextTokenizer tokenizer, long heapBytes) {
+  public TextEncoder(TextTokenizer tokenizer, long heapBytes) {
     this.tokenizer = tokenizer;
     this.maxTokens = Math.min(Integer.MAX_VALUE - 8, heapBytes / HEAP_SHARE / Integer.BYTES);
   }
 
   /** All tokens, and where each text lies among them. */
-  record Encoded(TextTokens tokens, TokenMarks marks, List<TextRange> texts) {}
+  public record Encoded(TextTokens tokens, TokenMarks marks, List<TextRange> texts) {}
 
-  Encoded encode(byte[] bytes, List<TextRange> ranges) {
+  public Encoded encode(byte[] bytes, List<TextRange> ranges) {
     TokenMarks marks = TokenMarks.of(tokenizer);
     List<TextRange> texts = new ArrayList<>();
     for (TextRange text : ranges) {

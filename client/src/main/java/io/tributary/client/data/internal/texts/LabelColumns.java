@@ -1,5 +1,7 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
+import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.Markup;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
@@ -10,11 +12,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A {@code data.label} such as {@code toxic,threat}: one column of 0 and 1 for each label. */
-final class LabelColumns {
+public final class LabelColumns {
   private LabelColumns() {}
 
   /** The columns that {@code data.label} names among these: itself, unless it is such a list. */
-  static List<String> named(String label, Collection<String> columns) {
+  public static List<String> named(String label, Collection<String> columns) {
     return label.contains(",") && !Vocabulary.ofNames(columns).contains(label)
         ? Stream.of(label.split(",", -1)).map(Words::strip).toList()
         : List.of(label);

@@ -1,7 +1,10 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Markup;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.ConllRows;
@@ -13,11 +16,11 @@ import java.util.List;
 import java.util.Map;
 
 /** Finds the text of a JSON object, and its label, labels, spans or tags. */
-final class JsonTexts {
+public final class JsonTexts {
   private JsonTexts() {}
 
   /** Reads the keys that a source names. A missing label is empty. */
-  static AnnotatedText of(DataSource source, Map<String, JsonRows.Value> object)
+  public static AnnotatedText of(DataSource source, Map<String, JsonRows.Value> object)
       throws BadTextException {
     JsonRows.Value label = source.label() == null ? null : JsonRows.value(object, source.label());
     boolean missing = label == null || label.kind() == JsonToken.VALUE_NULL;
@@ -49,7 +52,7 @@ final class JsonTexts {
     return AnnotatedText.ofColumns(texts, missing ? "" : label.text(), Markup.NONE);
   }
 
-  static boolean isList(JsonRows.Value value) {
+  public static boolean isList(JsonRows.Value value) {
     return value != null && value.kind() == JsonToken.START_ARRAY;
   }
 

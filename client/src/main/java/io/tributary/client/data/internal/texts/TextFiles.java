@@ -1,6 +1,12 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.FileLayout;
+import io.tributary.client.data.Markup;
+import io.tributary.client.data.Rows;
+import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.conversations.ConversationRow;
 import io.tributary.client.data.internal.files.BadTextException;
@@ -23,13 +29,13 @@ import java.util.List;
 import java.util.Map;
 
 /** Finds the texts and labels of a file: the whole file, or some columns of each of its rows. */
-final class TextFiles {
+public final class TextFiles {
   private final TextCollector into;
   private final DataSource source;
   private final RowReader rows;
   private final SiteColumn sites; // null at a real site
 
-  TextFiles(TextCollector into, SiteColumn sites) {
+  public TextFiles(TextCollector into, SiteColumn sites) {
     this.sites = sites;
     this.into = into;
     this.source = into.source();
@@ -41,7 +47,7 @@ final class TextFiles {
    *
    * @throws BadTextException if the rest of the file cannot be made sense of
    */
-  void read(Path file) throws IOException {
+  public void read(Path file) throws IOException {
     if (source.chat() != null) {
       ConversationFiles.read(
           file,
@@ -124,7 +130,7 @@ final class TextFiles {
   }
 
   /** How the files were read, but for plain texts in UTF-8. */
-  List<FileLayout> layouts() {
+  public List<FileLayout> layouts() {
     return rows.layouts();
   }
 

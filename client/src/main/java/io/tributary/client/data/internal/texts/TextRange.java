@@ -1,5 +1,6 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
+import io.tributary.client.data.Markup;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * @param start its first byte, or token
  * @param end after its last
  */
-record TextRange(@Nullable String label, int start, int end, Markup markup) {
-  TextRange(@Nullable String label, int start, int end) {
+public record TextRange(@Nullable String label, int start, int end, Markup markup) {
+  public TextRange(@Nullable String label, int start, int end) {
     this(label, start, end, Markup.NONE);
   }
 
   /** Whether it has neither a label, nor a list of them, nor tags. */
-  boolean isUnlabelled() {
+  public boolean isUnlabelled() {
     return label == null && markup.kind() == Markup.Kind.NONE;
   }
 }

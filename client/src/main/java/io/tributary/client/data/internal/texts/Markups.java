@@ -1,11 +1,12 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
+import io.tributary.client.data.Markup;
 import io.tributary.common.model.Span;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** Makes and measures the {@link Markup} of a text while it is read. */
-final class Markups {
+public final class Markups {
 
   /** Heap that a markup takes, and each of its spans. */
   private static final int PART_BYTES = 32;
@@ -19,7 +20,7 @@ final class Markups {
         labels.stream().map(label -> new Span(0, 0, label)).toList());
   }
 
-  static Markup renamed(Markup markup, UnaryOperator<String> names) {
+  public static Markup renamed(Markup markup, UnaryOperator<String> names) {
     return markup.spans().isEmpty()
         ? markup
         : new Markup(

@@ -1,19 +1,21 @@
-package io.tributary.client.data;
+package io.tributary.client.data.internal.texts;
 
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.TextDatasets;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /** Notes which site each row of a file of texts names, while the file is read for a simulation. */
-final class SiteColumn {
-  static final String OPTION = "--site-column";
+public final class SiteColumn {
+  public static final String OPTION = "--site-column";
 
   private final String name;
   private final SortedMap<String, IntStream.Builder> rows = new TreeMap<>();
   private int texts;
   private int emptyTexts;
 
-  SiteColumn(String name) {
+  public SiteColumn(String name) {
     this.name = name;
   }
 
@@ -28,7 +30,7 @@ final class SiteColumn {
   }
 
   /** Each site's part of what was read, if no row was bad. */
-  SortedMap<String, TextDataset> split(TextDataset all) {
+  public SortedMap<String, TextDataset> split(TextDataset all) {
     SortedMap<String, TextDataset> sites = new TreeMap<>();
     rows.forEach(
         (site, own) ->
