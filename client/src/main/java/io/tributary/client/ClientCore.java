@@ -179,7 +179,7 @@ public final class ClientCore {
   /** Stands ready with a memory that other clients of this process share. */
   public static ClientCore open(
       SiteSetup setup, LocalTrainer trainer, SharedMemory memory, ClientPorts ports) {
-    return new ClientCore(setup, trainer, memory, ports, null, Audit.NONE);
+    return new ClientCore(setup, trainer, memory.storage(), ports, null, Audit.NONE);
   }
 
   /** Connects and goes on until {@link #ending} is complete. Once. */

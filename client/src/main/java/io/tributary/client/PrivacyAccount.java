@@ -26,7 +26,7 @@ public final class PrivacyAccount {
       double epsilon,
       boolean underWay) {}
 
-  private PrivacyAccount(SpendAccount account) {
+  PrivacyAccount(SpendAccount account) {
     this.account = account;
   }
 

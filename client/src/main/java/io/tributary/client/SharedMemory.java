@@ -1,16 +1,11 @@
 package io.tributary.client;
 
-import io.netty.buffer.ByteBuf;
 import io.tributary.client.internal.analysis.SiteAnalysis;
-import io.tributary.client.internal.home.LocalState;
-import io.tributary.client.internal.home.ModelCache;
-import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
+import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.privacy.SpendAccount;
-import io.tributary.client.internal.storage.ClientStorage;
+import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
-import io.tributary.client.internal.terms.ReadyUpdate;
-import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
@@ -19,29 +14,21 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.DurableFiles;
-import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.ChunkSet;
-import io.tributary.common.wire.ChunkSource;
-import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
-import io.tributary.common.wire.ProtocolException;
+import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
-import java.io.ByteArrayOutputStream;
+import io.tributary.common.wire.v1.Evidence;
+import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Clock;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -55,18 +42,7 @@ import java.util.function.Supplier;
  * are verified but not kept. On the simulation's thread only, but for {@link #put}.
  */
 public final class SharedMemory implements ClientStorage {
-  /** The model in use and the one before, as on a disk. */
-  private static final int MAX_MODELS = ModelCache.MAX_MODELS;
-
-  private final Map<Digest, Model> models = new LinkedHashMap<>();
-
-  private final Map<SiteName, SpendAccount> accounts = new ConcurrentHashMap<>();
-  private final Map<SiteName, ReadyUpdate> privateUpdates = new ConcurrentHashMap<>();
-  private final Function<TrainingTask, Ticket> cluster; // null without one
-  private final Map<SiteName, LocalState> states = new ConcurrentHashMap<>();
-  private Function<SiteName, LocalState> newState;
-  private byte[] jobJson;
-  private JobSpec job;
+  private final MemoryStorage storage;
 
   /**
    * What a site uploads in place of an update that stays on a cluster, and the training's metrics.
@@ -80,7 +56,7 @@ public final class SharedMemory implements ClientStorage {
 
   /** For clients whose trainings a cluster does, with {@link #prepare}. */
   public SharedMemory(Function<TrainingTask, Ticket> cluster) {
-    this.cluster = cluster;
+    this.storage = new MemoryStorage(cluster);
   }
 
   /**
@@ -92,154 +68,13 @@ public final class SharedMemory implements ClientStorage {
     return new UpdateTerms(job, null, WireLimits.DEFAULT).prepare(update);
   }
 
-  @Override
-  public Optional<ReadyUpdate> ticket(TaskOrder order, Supplier<TrainingTask> task) {
-    return Optional.ofNullable(cluster)
-        .map(there -> there.apply(task.get()))
-        .map(
-            ticket ->
-                ReadyUpdate.of(
-                    order,
-                    ChunkSource.ofBytes(
-                        ticket.bytes(), Manifest.of(ticket.bytes(), order.terms().chunkBytes())),
-                    order.terms().declared(ticket.metrics())));
-  }
-
   /**
    * Says, before the first task, where sites keep their state: on disk, as the ledger is.
    *
    * @param hasReceipt of a site and a round; asked on any thread
    */
   public void keepStatesIn(Path directory, BiPredicate<SiteName, Integer> hasReceipt) {
-    newState =
-        site ->
-            new LocalState(
-                directory.resolve(site.value()), round -> hasReceipt.test(site, round), false);
-  }
-
-  @Override
-  public LocalState state(SiteName site, String run) {
-    return states.computeIfAbsent(site, newState);
-  }
-
-  /** Once for all clients. */
-  @Override
-  public JobSpec job(byte[] json) {
-    if (!Arrays.equals(json, jobJson)) {
-      job = JobSpec.fromJson(json);
-      jobJson = json;
-    }
-    return job;
-  }
-
-  private static final class Model {
-    private final Manifest manifest;
-    private final ChunkSet lacking;
-    private final List<Runnable> waiting = new ArrayList<>();
-    private ByteBuffer bytes; // while it is on its way
-    private float[] weights; // once it is whole
-
-    private Model(Manifest manifest) {
-      this.manifest = manifest;
-      this.lacking = ChunkSet.all(manifest.chunkCount());
-      this.bytes = ByteBuffer.allocate(Math.toIntExact(manifest.totalBytes()));
-    }
-
-    private boolean accept(int index, ByteBuf data) {
-      if (weights != null || !lacking.contains(index)) {
-        return false;
-      }
-      if (!manifest.verifies(index, data)) {
-        throw new ProtocolException("chunk " + index + " of the model does not match its SHA-256");
-      }
-      data.getBytes(
-          data.readerIndex(),
-          bytes.slice((int) manifest.chunkOffset(index), manifest.chunkLength(index)));
-      lacking.remove(index);
-      if (lacking.isEmpty()) {
-        weights = FloatFile.values(bytes);
-        bytes = null;
-        waiting.forEach(Runnable::run);
-        waiting.clear();
-      }
-      return true;
-    }
-  }
-
-  /** One client's view of a model: it lacks all chunks, or those that another one downloads. */
-  private final class Download implements ModelDownload {
-    private final Model model;
-    private final boolean first;
-
-    private Download(Model model, boolean first) {
-      this.model = model;
-      this.first = first;
-    }
-
-    @Override
-    public boolean accept(int index, ByteBuf data) {
-      return model.accept(index, data);
-    }
-
-    @Override
-    public ChunkSet lacking() {
-      return first ? model.lacking.copy() : ChunkSet.none(model.lacking.size());
-    }
-
-    @Override
-    public boolean complete() {
-      return model.weights != null;
-    }
-
-    @Override
-    public float[] weights() {
-      return model.weights;
-    }
-
-    @Override
-    public void close() {
-      if (first && !complete()) {
-        models.remove(model.manifest.digest()); // who is offered it next downloads it
-      }
-    }
-  }
-
-  @Override
-  public ModelDownload receive(Manifest manifest, boolean likeTheLast, Runnable whole) {
-    Digest digest = manifest.digest();
-    Model model = models.get(digest);
-    boolean first = model == null;
-    if (first) {
-      model = new Model(manifest);
-      models.put(digest, model);
-      evict();
-    }
-    if (model.weights == null) {
-      model.waiting.add(whole);
-    }
-    return new Download(model, first);
-  }
-
-  private void evict() {
-    var oldest = models.keySet().iterator();
-    while (models.size() > MAX_MODELS) {
-      oldest.next();
-      oldest.remove();
-    }
-  }
-
-  @Override
-  public ReadyUpdate put(TaskOrder order, DurableFiles.Content content, Map<String, Double> metrics)
-      throws IOException {
-    Bytes out =
-        new Bytes(
-            Math.toIntExact(
-                order.terms().job().updateBytes()
-                    + (order.masking() == null ? 0 : order.masking().members().trailerBytes())));
-    content.writeTo(out);
-    ByteBuffer bytes = out.whole();
-    Manifest manifest = Manifest.of(bytes.duplicate(), order.terms().chunkBytes());
-    return ReadyUpdate.of(order, ChunkSource.ofBytes(bytes, manifest), metrics);
+    storage.keepStatesIn(directory, hasReceipt);
   }
 
   /** What stands for a simulated site's secret: with the job's seed, its split can be repeated. */
@@ -259,7 +94,7 @@ public final class SharedMemory implements ClientStorage {
       return trainer.plan(job);
     }
     try {
-      SpendAccount account = new SharedMemory().account(site);
+      SpendAccount account = new MemoryStorage(null).account(site);
       PrivateTerms terms = account.terms(job, () -> trainer.records(job));
       account.check(terms);
       return new UpdateTerms(terms, WireLimits.DEFAULT).plan();
@@ -268,48 +103,117 @@ public final class SharedMemory implements ClientStorage {
     }
   }
 
-  @Override
+  MemoryStorage storage() {
+    return storage;
+  }
+
+  // Releases b3dad301 and e71cf6d4 offered the storage's own methods here, so they stay.
+
+  public JobSpec job(byte[] json) {
+    return storage.job(json);
+  }
+
   public boolean isSimulated() {
-    return true;
+    return storage.isSimulated();
   }
 
-  @Override
-  public SpendAccount account(SiteName site) {
-    return accounts.computeIfAbsent(
-        site, any -> SpendAccount.inMemory(splitSecret(site), null, Clock.systemUTC()));
+  public PrivacyAccount account(SiteName site) {
+    return new PrivacyAccount(storage.account(site));
   }
 
-  @Override
-  public ReadyUpdate putPrivate(
-      SiteName site, TaskOrder order, DurableFiles.Content content, Outbox.Charge charge)
-      throws IOException {
-    ReadyUpdate ready = put(order, content, Map.of());
-    charge.charge(ready);
-    privateUpdates.values().removeIf(older -> older.task().round() < order.id().round());
-    privateUpdates.put(site, ready);
-    return ready;
-  }
-
-  @Override
-  public Optional<ReadyUpdate> again(SiteName site, TaskOrder order) {
-    return Optional.ofNullable(privateUpdates.get(site)).flatMap(kept -> kept.answering(order));
-  }
-
-  @Override
   public void tidy(SiteName site, boolean counted, String sparedRun) {
-    if (counted) {
-      privateUpdates.remove(site);
-    }
+    storage.tidy(site, counted, sparedRun);
   }
 
-  /** Gives its array away instead of a copy: an update may be large. */
-  private static final class Bytes extends ByteArrayOutputStream {
-    Bytes(int size) {
-      super(size);
-    }
+  public LocalState state(SiteName site, String run) {
+    return new LocalState(storage.state(site, run));
+  }
 
-    ByteBuffer whole() {
-      return ByteBuffer.wrap(buf, 0, count);
-    }
+  public ModelDownload receive(Manifest manifest, boolean likeTheLast, Runnable whole) {
+    return storage.receive(manifest, likeTheLast, whole)::close;
+  }
+
+  public Optional<ReadyUpdate> ticket(TaskOrder order, Supplier<TrainingTask> task) {
+    return storage.ticket(order.value(), task).map(ReadyUpdate::new);
+  }
+
+  public ReadyUpdate put(TaskOrder order, DurableFiles.Content content, Map<String, Double> metrics)
+      throws IOException {
+    return new ReadyUpdate(storage.put(order.value(), content, metrics));
+  }
+
+  public ReadyUpdate putPrivate(
+      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
+      throws IOException {
+    return new ReadyUpdate(storage.putPrivate(site, order.value(), content, charge));
+  }
+
+  public Optional<ReadyUpdate> again(SiteName site, TaskOrder order) {
+    return storage.again(site, order.value()).map(ReadyUpdate::new);
+  }
+}
+
+// The released signatures above name these five types in this package, though no program can name
+// them. They are in this file so that the compiler refuses their use in any other.
+
+record TaskOrder(io.tributary.client.internal.terms.TaskOrder value) {}
+
+record ReadyUpdate(io.tributary.client.internal.terms.ReadyUpdate value) {}
+
+record LocalState(io.tributary.client.internal.home.LocalState value) {}
+
+interface ModelDownload extends AutoCloseable {
+  @Override
+  void close();
+}
+
+/** The methods that a program could call on a released {@link SharedMemory} by inheritance. */
+interface ClientStorage {
+  interface Charge extends Outbox.Charge {}
+
+  default Optional<?> restore() {
+    return Optional.empty();
+  }
+
+  default boolean lostAnUpdate() {
+    return false;
+  }
+
+  default void takeBack(TaskId task) throws IOException {}
+
+  default void forget(String run) throws IOException {}
+
+  default ReceiptStore.Kept keepReceipt(SignedStatement receipt, TaskId task) throws IOException {
+    return ReceiptStore.Kept.NEW;
+  }
+
+  default boolean hasForked(String run) {
+    return false;
+  }
+
+  default Optional<?> followLogs() {
+    return Optional.empty();
+  }
+
+  default Evidence evidence() {
+    return Evidence.getDefaultInstance();
+  }
+
+  default Optional<?> logs() {
+    return Optional.empty();
+  }
+
+  default Optional<?> bases() {
+    return Optional.empty();
+  }
+
+  default Optional<?> finishedModels(SitePolicy policy, LocalTrainer trainer) {
+    return Optional.empty();
+  }
+
+  default void keepScaling(TaskId task, TableConfig scaled) throws IOException {}
+
+  default long folded(String run) {
+    return 0;
   }
 }

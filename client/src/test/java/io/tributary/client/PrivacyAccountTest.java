@@ -12,6 +12,7 @@ import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.storage.HomeStorage;
+import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.task.ClientTraining;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.ReadyUpdate;
@@ -98,7 +99,7 @@ class PrivacyAccountTest {
     TaskOrder order =
         new TaskAdmission(setup, trainer, config -> SiteTrainers.need(trainer, config), storage)
             .admit(task, job.toJson(), manifest, held);
-    ModelDownload download = new SharedMemory().receive(manifest, false, () -> {});
+    ModelDownload download = new MemoryStorage(null).receive(manifest, false, () -> {});
     download.accept(0, Unpooled.wrappedBuffer(bytes));
     TaskControl control =
         new TaskControl() {

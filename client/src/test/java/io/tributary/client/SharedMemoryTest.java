@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.Unpooled;
 import io.tributary.client.internal.home.ModelDownload;
+import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class SharedMemoryTest {
   private static final int CHUNK = 8;
-  private final SharedMemory memory = new SharedMemory();
+  private final MemoryStorage memory = new MemoryStorage(null);
   private final List<String> whole = new ArrayList<>();
 
   private static ByteBuffer bytes(float... values) {

@@ -204,6 +204,35 @@ class ModuleRulesTest {
   }
 
   @Test
+  void roomsHaveNoCyclesAmongThemselves() {
+    SlicesRuleDefinition.slices()
+        .matching(ROOT + "(**).internal.(**)")
+        .should()
+        .beFreeOfCycles()
+        .check(classes);
+  }
+
+  @Test
+  void everyRoomSaysWhatLivesThere() {
+    assertThat(
+            classes.that(resideInAPackage("..internal..")).stream()
+                .map(JavaClass::getPackageName)
+                .distinct())
+        .isNotEmpty()
+        .allSatisfy(
+            room ->
+                assertThat(
+                        Path.of(
+                            "..",
+                            room.split("\\.", -1)[2],
+                            "src/main/java",
+                            room.replace('.', '/'),
+                            "package-info.java"))
+                    .content()
+                    .startsWith("/**"));
+  }
+
+  @Test
   void onlyExperimentsAndCommandsKnowTheAttacks() {
     noClasses()
         .that()

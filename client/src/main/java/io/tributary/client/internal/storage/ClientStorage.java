@@ -1,6 +1,5 @@
 package io.tributary.client.internal.storage;
 
-import io.tributary.client.SharedMemory;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
@@ -30,7 +29,7 @@ import java.util.function.Supplier;
 
 /**
  * What a client keeps: on its disk in a {@link HomeStorage}, where it outlives the process, or for
- * the many clients of a simulation in their {@link SharedMemory}. What the defaults do is enough
+ * the many clients of a simulation in their {@link MemoryStorage}. What the defaults do is enough
  * where nothing outlives the process.
  */
 public interface ClientStorage {

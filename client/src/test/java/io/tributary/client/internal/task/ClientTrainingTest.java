@@ -7,10 +7,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.tributary.client.FakeCoordinator;
-import io.tributary.client.SharedMemory;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.TestJobs;
 import io.tributary.client.internal.home.ModelDownload;
+import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
@@ -74,7 +74,7 @@ final class ClientTrainingTest {
         public void checkNotCancelled() {}
       };
 
-  private final SharedMemory memory = new SharedMemory();
+  private final MemoryStorage memory = new MemoryStorage(null);
 
   private ClientTraining training(LocalUpdate update, LocalEvaluation evaluation) {
     return new ClientTraining(
