@@ -23,6 +23,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.SignedStatement;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -162,10 +163,7 @@ record ReadyUpdate(io.tributary.client.internal.terms.ReadyUpdate value) {}
 
 record LocalState(io.tributary.client.internal.home.LocalState value) {}
 
-interface ModelDownload extends AutoCloseable {
-  @Override
-  void close();
-}
+interface ModelDownload extends Closeable {}
 
 /** The methods that a program could call on a released {@link SharedMemory} by inheritance. */
 interface ClientStorage {

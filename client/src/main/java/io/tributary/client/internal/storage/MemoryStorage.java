@@ -177,7 +177,7 @@ public final class MemoryStorage implements ClientStorage {
     Digest digest = manifest.digest();
     Model model = models.get(digest);
     boolean first = model == null;
-    if (first) {
+    if (model == null) {
       model = new Model(manifest);
       models.put(digest, model);
       evict();

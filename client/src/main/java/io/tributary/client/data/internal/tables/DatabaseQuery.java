@@ -113,7 +113,8 @@ public final class DatabaseQuery {
                 .formatted(System.getProperty("java.io.tmpdir")),
             null);
       }
-      String said = Objects.toString(e.getCause().getMessage(), e.getCause().toString());
+      Throwable cause = Objects.requireNonNull(e.getCause());
+      String said = Objects.toString(cause.getMessage(), cause.toString());
       // Without its cause, which a log would print as the driver wrote it.
       throw DataErrors.failed(
           "the query in %s failed (%s): %s"
