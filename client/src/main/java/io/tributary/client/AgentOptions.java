@@ -157,4 +157,82 @@ public record AgentOptions(
   public AgentOptions withClock(Clock other) {
     return Kinds.with(this, "clock", other);
   }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link AgentOptions} by name. It starts from {@link
+   * AgentOptions#standard}.
+   */
+  public static final class Builder {
+    private final AgentOptions defaults = standard();
+    private boolean untilDone = defaults.untilDone();
+    private TrainerFactory trainers = defaults.trainers();
+    private Clock clock = defaults.clock();
+    private long jitterSeed = defaults.jitterSeed();
+    private long cancelBoundMillis = defaults.cancelBoundMillis();
+    private SessionBounds sessionBounds = defaults.sessionBounds();
+    private String software = defaults.software();
+    private VerifierFactory verifiers = defaults.verifiers();
+
+    private Builder() {}
+
+    public Builder untilDone(boolean untilDone) {
+      this.untilDone = untilDone;
+      return this;
+    }
+
+    public Builder trainers(TrainerFactory trainers) {
+      this.trainers = trainers;
+      return this;
+    }
+
+    public Builder clock(Clock clock) {
+      this.clock = clock;
+      return this;
+    }
+
+    public Builder jitterSeed(long jitterSeed) {
+      this.jitterSeed = jitterSeed;
+      return this;
+    }
+
+    public Builder cancelBoundMillis(long cancelBoundMillis) {
+      this.cancelBoundMillis = cancelBoundMillis;
+      return this;
+    }
+
+    public Builder sessionBounds(SessionBounds sessionBounds) {
+      this.sessionBounds = sessionBounds;
+      return this;
+    }
+
+    public Builder software(String software) {
+      this.software = software;
+      return this;
+    }
+
+    public Builder verifiers(VerifierFactory verifiers) {
+      this.verifiers = verifiers;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public AgentOptions build() {
+      return new AgentOptions(
+          untilDone,
+          trainers,
+          defaults.limits(),
+          clock,
+          jitterSeed,
+          cancelBoundMillis,
+          sessionBounds,
+          software,
+          verifiers,
+          defaults.crash());
+    }
+  }
 }

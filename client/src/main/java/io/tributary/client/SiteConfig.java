@@ -246,16 +246,11 @@ public record SiteConfig(
    * @param home state directory of this site alone
    */
   public static SiteConfig local(int port, Path certificates, Path home) {
-    return new SiteConfig(
-        new Coordinator("127.0.0.1", port, null),
-        Tls.in(certificates),
-        home.toString(),
-        null,
-        null,
-        null,
-        null,
-        null,
-        null);
+    return builder()
+        .coordinator(new Coordinator("127.0.0.1", port, null))
+        .tls(Tls.in(certificates))
+        .home(home.toString())
+        .build();
   }
 
   /**
@@ -352,5 +347,124 @@ public record SiteConfig(
       ReconnectBounds reconnect,
       SiteTraining training) {
     this(coordinator, tls, home, data, policy, reconnect, training, null, null);
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link SiteConfig} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private Coordinator coordinator;
+    private Tls tls;
+    private String home;
+    private DataSource data;
+    private SitePolicy policy;
+    private ReconnectBounds reconnect;
+    private SiteTraining training;
+    private String tokenizer;
+    private List<TrainerRules> trainers;
+    private SiteBudget privacy;
+    private Admin admin;
+    private EventCommand onEvent;
+    private String syslog;
+    private EngineRules engine;
+
+    private Builder() {}
+
+    public Builder coordinator(Coordinator coordinator) {
+      this.coordinator = coordinator;
+      return this;
+    }
+
+    public Builder tls(Tls tls) {
+      this.tls = tls;
+      return this;
+    }
+
+    public Builder home(String home) {
+      this.home = home;
+      return this;
+    }
+
+    public Builder data(DataSource data) {
+      this.data = data;
+      return this;
+    }
+
+    public Builder policy(SitePolicy policy) {
+      this.policy = policy;
+      return this;
+    }
+
+    public Builder reconnect(ReconnectBounds reconnect) {
+      this.reconnect = reconnect;
+      return this;
+    }
+
+    public Builder training(SiteTraining training) {
+      this.training = training;
+      return this;
+    }
+
+    public Builder tokenizer(String tokenizer) {
+      this.tokenizer = tokenizer;
+      return this;
+    }
+
+    public Builder trainers(List<TrainerRules> trainers) {
+      this.trainers = trainers;
+      return this;
+    }
+
+    public Builder privacy(SiteBudget privacy) {
+      this.privacy = privacy;
+      return this;
+    }
+
+    public Builder admin(Admin admin) {
+      this.admin = admin;
+      return this;
+    }
+
+    /** Sets the shell command, which runs in the working directory. */
+    public Builder onEvent(String command) {
+      this.onEvent = command == null ? null : EventCommand.of(command);
+      return this;
+    }
+
+    public Builder syslog(String syslog) {
+      this.syslog = syslog;
+      return this;
+    }
+
+    /** Chooses dl4j, pytorch or auto, with the defaults of that engine. */
+    public Builder engine(String kind) {
+      this.engine = kind == null ? null : EngineRules.of(kind);
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public SiteConfig build() {
+      return new SiteConfig(
+          coordinator,
+          tls,
+          home,
+          data,
+          policy,
+          reconnect,
+          training,
+          tokenizer,
+          trainers,
+          privacy,
+          admin,
+          onEvent,
+          syslog,
+          engine);
+    }
   }
 }

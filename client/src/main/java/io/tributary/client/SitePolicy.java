@@ -94,7 +94,7 @@ public record SitePolicy(
   }
 
   /** 1 GiB, 10 million steps. */
-  public static final SitePolicy DEFAULT = new SitePolicy(null, null);
+  public static final SitePolicy DEFAULT = builder().build();
 
   private static final long GIB = 1L << 30;
   // A flat vector has at most 2^31 - 1 floats.
@@ -224,5 +224,185 @@ public record SitePolicy(
   /** The same at a site with a privacy budget. */
   SitePolicy underBudget() {
     return statistics == null ? Kinds.with(this, "statistics", false) : this;
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link SitePolicy} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private Long maxModelBytes;
+    private Long maxStepsPerTask;
+    private Boolean oneClass;
+    private List<String> columns;
+    private String trustedSites;
+    private Integer leastSum;
+    private Boolean repeatMasked;
+    private List<String> jobs;
+    private List<String> models;
+    private Integer maxRounds;
+    private Long maxBytes;
+    private Double maxHours;
+    private Integer leastCohort;
+    private Double maxEpsilon;
+    private List<String> metrics;
+    private List<String> quietHours;
+    private Approval approval;
+    private Boolean statistics;
+    private Integer leastCell;
+    private List<AnalysisRules.Method> analyses;
+    private Boolean pooledCells;
+    private Boolean unmaskedHistograms;
+    private Long maxBaseBytes;
+
+    private Builder() {}
+
+    public Builder maxModelBytes(Long maxModelBytes) {
+      this.maxModelBytes = maxModelBytes;
+      return this;
+    }
+
+    public Builder maxStepsPerTask(Long maxStepsPerTask) {
+      this.maxStepsPerTask = maxStepsPerTask;
+      return this;
+    }
+
+    public Builder oneClass(Boolean oneClass) {
+      this.oneClass = oneClass;
+      return this;
+    }
+
+    public Builder columns(List<String> columns) {
+      this.columns = columns;
+      return this;
+    }
+
+    public Builder trustedSites(String trustedSites) {
+      this.trustedSites = trustedSites;
+      return this;
+    }
+
+    public Builder leastSum(Integer leastSum) {
+      this.leastSum = leastSum;
+      return this;
+    }
+
+    public Builder repeatMasked(Boolean repeatMasked) {
+      this.repeatMasked = repeatMasked;
+      return this;
+    }
+
+    public Builder jobs(List<String> jobs) {
+      this.jobs = jobs;
+      return this;
+    }
+
+    public Builder models(List<String> models) {
+      this.models = models;
+      return this;
+    }
+
+    public Builder maxRounds(Integer maxRounds) {
+      this.maxRounds = maxRounds;
+      return this;
+    }
+
+    public Builder maxBytes(Long maxBytes) {
+      this.maxBytes = maxBytes;
+      return this;
+    }
+
+    public Builder maxHours(Double maxHours) {
+      this.maxHours = maxHours;
+      return this;
+    }
+
+    public Builder leastCohort(Integer leastCohort) {
+      this.leastCohort = leastCohort;
+      return this;
+    }
+
+    public Builder maxEpsilon(Double maxEpsilon) {
+      this.maxEpsilon = maxEpsilon;
+      return this;
+    }
+
+    public Builder metrics(List<String> metrics) {
+      this.metrics = metrics;
+      return this;
+    }
+
+    public Builder quietHours(List<String> quietHours) {
+      this.quietHours = quietHours;
+      return this;
+    }
+
+    public Builder approval(Approval approval) {
+      this.approval = approval;
+      return this;
+    }
+
+    public Builder statistics(Boolean statistics) {
+      this.statistics = statistics;
+      return this;
+    }
+
+    public Builder leastCell(Integer leastCell) {
+      this.leastCell = leastCell;
+      return this;
+    }
+
+    public Builder analyses(List<AnalysisRules.Method> analyses) {
+      this.analyses = analyses;
+      return this;
+    }
+
+    public Builder pooledCells(Boolean pooledCells) {
+      this.pooledCells = pooledCells;
+      return this;
+    }
+
+    public Builder unmaskedHistograms(Boolean unmaskedHistograms) {
+      this.unmaskedHistograms = unmaskedHistograms;
+      return this;
+    }
+
+    public Builder maxBaseBytes(Long maxBaseBytes) {
+      this.maxBaseBytes = maxBaseBytes;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public SitePolicy build() {
+      return new SitePolicy(
+          maxModelBytes,
+          maxStepsPerTask,
+          oneClass,
+          columns,
+          trustedSites,
+          leastSum,
+          repeatMasked,
+          jobs,
+          models,
+          maxRounds,
+          maxBytes,
+          maxHours,
+          leastCohort,
+          maxEpsilon,
+          metrics,
+          quietHours,
+          approval,
+          statistics,
+          leastCell,
+          analyses,
+          pooledCells,
+          unmaskedHistograms,
+          maxBaseBytes);
+    }
   }
 }

@@ -352,15 +352,12 @@ public record CoordinatorConfig(
    * @param home state directory
    */
   public static CoordinatorConfig local(Path certificates, Path home) {
-    return new CoordinatorConfig(
-        new Listen("127.0.0.1", 0),
-        home.toString(),
-        TlsFiles.in(certificates.toString()),
-        new Admin(0),
-        null,
-        null,
-        null,
-        null);
+    return builder()
+        .listen(new Listen("127.0.0.1", 0))
+        .home(home.toString())
+        .tls(TlsFiles.in(certificates.toString()))
+        .admin(new Admin(0))
+        .build();
   }
 
   /** The same, keeping the updates of published rounds. */
@@ -428,6 +425,74 @@ public record CoordinatorConfig(
   private static void required(String key, Object value) {
     if (value == null) {
       throw new IllegalArgumentException(key + " is missing: the configuration must state it");
+    }
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link CoordinatorConfig} by name. A key that is not set gets the
+   * default that it has in a file.
+   */
+  public static final class Builder {
+    private Listen listen;
+    private String home;
+    private TlsFiles tls;
+    private Admin admin;
+    private Limits limits;
+    private Spool spool;
+    private EventCommand onEvent;
+    private String syslog;
+
+    private Builder() {}
+
+    public Builder listen(Listen listen) {
+      this.listen = listen;
+      return this;
+    }
+
+    public Builder home(String home) {
+      this.home = home;
+      return this;
+    }
+
+    public Builder tls(TlsFiles tls) {
+      this.tls = tls;
+      return this;
+    }
+
+    public Builder admin(Admin admin) {
+      this.admin = admin;
+      return this;
+    }
+
+    public Builder limits(Limits limits) {
+      this.limits = limits;
+      return this;
+    }
+
+    public Builder spool(Spool spool) {
+      this.spool = spool;
+      return this;
+    }
+
+    /** Sets the shell command, which runs in the working directory. */
+    public Builder onEvent(String command) {
+      this.onEvent = command == null ? null : EventCommand.of(command);
+      return this;
+    }
+
+    public Builder syslog(String syslog) {
+      this.syslog = syslog;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public CoordinatorConfig build() {
+      return new CoordinatorConfig(listen, home, tls, admin, limits, spool, onEvent, syslog);
     }
   }
 }

@@ -52,7 +52,7 @@ final class AttackData {
                   Kinds.with(
                       JobSpec.read(Distribution.path().resolve("examples/jobs/digits.yaml")),
                       "model",
-                      new ModelSpec("logistic-regression", null, null, null, null, null, null)),
+                      ModelSpec.builder().preset("logistic-regression").build()),
                   tables.read(
                       provided("mcmahan-2nn", folder).resolve("t10k-images-idx3-ubyte.gz"), null)));
       case "spam" -> Corpora.spam(given(folder), Distribution.path(), scratch);

@@ -61,4 +61,100 @@ public record DataLimits(
   long maxTableRows() {
     return Math.min(1 << 30, heapBytes / 48);
   }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link DataLimits} by name. It starts from {@link DataLimits#standard}.
+   */
+  public static final class Builder {
+    private final DataLimits defaults = standard();
+    private long maxBytes = defaults.maxBytes();
+    private long heapBytes = defaults.heapBytes();
+    private int maxFiles = defaults.maxFiles();
+    private int maxDepth = defaults.maxDepth();
+    private long maxFileBytes = defaults.maxFileBytes();
+    private int maxRows = defaults.maxRows();
+    private int maxRowChars = defaults.maxRowChars();
+    private int maxColumns = defaults.maxColumns();
+    private int maxLabels = defaults.maxLabels();
+    private int maxLabelChars = defaults.maxLabelChars();
+    private int maxProblems = defaults.maxProblems();
+
+    private Builder() {}
+
+    public Builder maxBytes(long maxBytes) {
+      this.maxBytes = maxBytes;
+      return this;
+    }
+
+    public Builder heapBytes(long heapBytes) {
+      this.heapBytes = heapBytes;
+      return this;
+    }
+
+    public Builder maxFiles(int maxFiles) {
+      this.maxFiles = maxFiles;
+      return this;
+    }
+
+    public Builder maxDepth(int maxDepth) {
+      this.maxDepth = maxDepth;
+      return this;
+    }
+
+    public Builder maxFileBytes(long maxFileBytes) {
+      this.maxFileBytes = maxFileBytes;
+      return this;
+    }
+
+    public Builder maxRows(int maxRows) {
+      this.maxRows = maxRows;
+      return this;
+    }
+
+    public Builder maxRowChars(int maxRowChars) {
+      this.maxRowChars = maxRowChars;
+      return this;
+    }
+
+    public Builder maxColumns(int maxColumns) {
+      this.maxColumns = maxColumns;
+      return this;
+    }
+
+    public Builder maxLabels(int maxLabels) {
+      this.maxLabels = maxLabels;
+      return this;
+    }
+
+    public Builder maxLabelChars(int maxLabelChars) {
+      this.maxLabelChars = maxLabelChars;
+      return this;
+    }
+
+    public Builder maxProblems(int maxProblems) {
+      this.maxProblems = maxProblems;
+      return this;
+    }
+
+    /** Makes the record. */
+    public DataLimits build() {
+      return new DataLimits(
+          maxBytes,
+          heapBytes,
+          maxFiles,
+          maxDepth,
+          maxFileBytes,
+          maxRows,
+          maxRowChars,
+          maxColumns,
+          maxLabels,
+          maxLabelChars,
+          maxProblems);
+    }
+  }
 }

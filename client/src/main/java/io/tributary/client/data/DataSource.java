@@ -353,12 +353,12 @@ public record DataSource(
   /** What is at a path, read as its kind is read by default. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   public static DataSource of(String path) {
-    return new DataSource(path, null, null, null, null, null, null, null);
+    return builder().path(path).build();
   }
 
   /** Files of plain text at a path, whatever their endings; folders are labels. */
   static DataSource ofTexts(Path path) {
-    return new DataSource(path.toString(), DataFormat.FOLDERS, null, null, null, null, null, null);
+    return builder().path(path.toString()).format(DataFormat.FOLDERS).build();
   }
 
   /** The same, its path relative to a directory. */
@@ -493,6 +493,158 @@ public record DataSource(
               + ", which does not use it: leave it out, or state data.format ("
               + users
               + ")");
+    }
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link DataSource} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private String path;
+    private DataFormat format;
+    private List<String> text;
+    private String label;
+    private Map<String, String> labels;
+    private String delimiter;
+    private Boolean header;
+    private TextEncoding encoding;
+    private Map<String, Column> columns;
+    private Boolean decimalComma;
+    private String person;
+    private Database database;
+    private ImageSize resize;
+    private String sheet;
+    private Integer headerLine;
+    private Integer footerRows;
+    private Boolean quotes;
+    private List<String> missingValues;
+    private ChatColumns chat;
+
+    private Builder() {}
+
+    public Builder path(String path) {
+      this.path = path;
+      return this;
+    }
+
+    public Builder format(DataFormat format) {
+      this.format = format;
+      return this;
+    }
+
+    public Builder text(List<String> text) {
+      this.text = text;
+      return this;
+    }
+
+    public Builder label(String label) {
+      this.label = label;
+      return this;
+    }
+
+    public Builder labels(Map<String, String> labels) {
+      this.labels = labels;
+      return this;
+    }
+
+    public Builder delimiter(String delimiter) {
+      this.delimiter = delimiter;
+      return this;
+    }
+
+    public Builder header(Boolean header) {
+      this.header = header;
+      return this;
+    }
+
+    public Builder encoding(TextEncoding encoding) {
+      this.encoding = encoding;
+      return this;
+    }
+
+    public Builder columns(Map<String, Column> columns) {
+      this.columns = columns;
+      return this;
+    }
+
+    public Builder decimalComma(Boolean decimalComma) {
+      this.decimalComma = decimalComma;
+      return this;
+    }
+
+    public Builder person(String person) {
+      this.person = person;
+      return this;
+    }
+
+    public Builder database(Database database) {
+      this.database = database;
+      return this;
+    }
+
+    public Builder resize(ImageSize resize) {
+      this.resize = resize;
+      return this;
+    }
+
+    public Builder sheet(String sheet) {
+      this.sheet = sheet;
+      return this;
+    }
+
+    public Builder headerLine(Integer headerLine) {
+      this.headerLine = headerLine;
+      return this;
+    }
+
+    public Builder footerRows(Integer footerRows) {
+      this.footerRows = footerRows;
+      return this;
+    }
+
+    public Builder quotes(Boolean quotes) {
+      this.quotes = quotes;
+      return this;
+    }
+
+    public Builder missingValues(List<String> missingValues) {
+      this.missingValues = missingValues;
+      return this;
+    }
+
+    public Builder chat(ChatColumns chat) {
+      this.chat = chat;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public DataSource build() {
+      return new DataSource(
+          path,
+          format,
+          text,
+          label,
+          labels,
+          delimiter,
+          header,
+          encoding,
+          columns,
+          decimalComma,
+          person,
+          database,
+          resize,
+          sheet,
+          headerLine,
+          footerRows,
+          quotes,
+          missingValues,
+          chat);
     }
   }
 }

@@ -294,7 +294,7 @@ public final class SiteStatistics {
         new TableReading(
             table,
             IntStream.range(0, table.rows()),
-            List.of(new Feature(name, null, null, null, null, Feature.Scale.SITE, null, null)),
+            List.of(Feature.builder().name(name).scale(Feature.Scale.SITE).build()),
             null);
     if (reading.check().refusal() != null) {
       reading.problems().forEach(problem -> LOG.warn("{}", OneLine.of(problem.toString())));

@@ -43,20 +43,22 @@ final class SiteFile {
 
     return Require.checked(
         () ->
-            new SiteConfig(
-                new SiteConfig.Coordinator(
-                    route.host(),
-                    route.port(),
-                    request.proxy() == null ? route.proxy() : request.proxy()),
-                Kinds.with(
-                    SiteConfig.Tls.in(directory), "require-post-quantum", request.postQuantum()),
-                directory.resolve("home").toString(),
-                data(),
-                null,
-                null,
-                new SiteTraining(null, request.threads()),
-                null,
-                request.trainers()));
+            SiteConfig.builder()
+                .coordinator(
+                    new SiteConfig.Coordinator(
+                        route.host(),
+                        route.port(),
+                        request.proxy() == null ? route.proxy() : request.proxy()))
+                .tls(
+                    Kinds.with(
+                        SiteConfig.Tls.in(directory),
+                        "require-post-quantum",
+                        request.postQuantum()))
+                .home(directory.resolve("home").toString())
+                .data(data())
+                .training(new SiteTraining(null, request.threads()))
+                .trainers(request.trainers())
+                .build());
   }
 
   private @Nullable DataSource data() {

@@ -69,7 +69,7 @@ public record LocalTraining(
 
   /** AdamW with the defaults, for so many steps at every site. */
   public static LocalTraining ofSteps(double learningRate, int batchSize, int steps) {
-    return new LocalTraining(null, learningRate, null, null, null, null, batchSize, null, steps);
+    return builder().learningRate(learningRate).batchSize(batchSize).steps(steps).build();
   }
 
   /** Optimizers of a site. */
@@ -194,5 +194,108 @@ public record LocalTraining(
   /** The learning rate of {@code round} (from 1) of {@code rounds}. */
   public double learningRate(int round, int rounds) {
     return learningRateSchedule.rate(learningRate, finalLearningRate, round, rounds);
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link LocalTraining} by name. A key that is not set gets the default
+   * that it has in a file.
+   */
+  public static final class Builder {
+    private Optimizer optimizer;
+    private Double learningRate;
+    private Double finalLearningRate;
+    private Schedule learningRateSchedule;
+    private Double weightDecay;
+    private Double gradientClippingNorm;
+    private Integer batchSize;
+    private Integer epochs;
+    private Integer steps;
+    private Double proximalMu;
+    private SiteSteps siteSteps;
+    private Map<String, Double> classWeights;
+
+    private Builder() {}
+
+    public Builder optimizer(Optimizer optimizer) {
+      this.optimizer = optimizer;
+      return this;
+    }
+
+    public Builder learningRate(Double learningRate) {
+      this.learningRate = learningRate;
+      return this;
+    }
+
+    public Builder finalLearningRate(Double finalLearningRate) {
+      this.finalLearningRate = finalLearningRate;
+      return this;
+    }
+
+    public Builder learningRateSchedule(Schedule learningRateSchedule) {
+      this.learningRateSchedule = learningRateSchedule;
+      return this;
+    }
+
+    public Builder weightDecay(Double weightDecay) {
+      this.weightDecay = weightDecay;
+      return this;
+    }
+
+    public Builder gradientClippingNorm(Double gradientClippingNorm) {
+      this.gradientClippingNorm = gradientClippingNorm;
+      return this;
+    }
+
+    public Builder batchSize(Integer batchSize) {
+      this.batchSize = batchSize;
+      return this;
+    }
+
+    public Builder epochs(Integer epochs) {
+      this.epochs = epochs;
+      return this;
+    }
+
+    public Builder steps(Integer steps) {
+      this.steps = steps;
+      return this;
+    }
+
+    public Builder proximalMu(Double proximalMu) {
+      this.proximalMu = proximalMu;
+      return this;
+    }
+
+    public Builder siteSteps(SiteSteps siteSteps) {
+      this.siteSteps = siteSteps;
+      return this;
+    }
+
+    public Builder classWeights(Map<String, Double> classWeights) {
+      this.classWeights = classWeights;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public LocalTraining build() {
+      return new LocalTraining(
+          optimizer,
+          learningRate,
+          finalLearningRate,
+          learningRateSchedule,
+          weightDecay,
+          gradientClippingNorm,
+          batchSize,
+          epochs,
+          steps,
+          proximalMu,
+          siteSteps,
+          classWeights);
+    }
   }
 }

@@ -40,7 +40,7 @@ public record DataRules(
     List<Statistics.Column> columns,
     Boolean stratified) {
   /** A tenth is held out. */
-  public static final DataRules DEFAULT = new DataRules(null, null, null);
+  public static final DataRules DEFAULT = builder().build();
 
   /** Infilling leaves room for sentinels and an end only in windows of this many tokens. */
   private static final int MIN_INFILLING_CONTEXT = 8;
@@ -208,5 +208,73 @@ public record DataRules(
   @Deprecated
   public static DataRules ofClasses(List<String> classes) {
     return new DataRules(null, null, classes);
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link DataRules} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private Double heldOutShare;
+    private Double maskedShare;
+    private List<String> classes;
+    private List<Feature> features;
+    private Label label;
+    private ImageSize image;
+    private List<Statistics.Column> columns;
+    private Boolean stratified;
+
+    private Builder() {}
+
+    public Builder heldOutShare(Double heldOutShare) {
+      this.heldOutShare = heldOutShare;
+      return this;
+    }
+
+    public Builder maskedShare(Double maskedShare) {
+      this.maskedShare = maskedShare;
+      return this;
+    }
+
+    public Builder classes(List<String> classes) {
+      this.classes = classes;
+      return this;
+    }
+
+    public Builder features(List<Feature> features) {
+      this.features = features;
+      return this;
+    }
+
+    public Builder label(Label label) {
+      this.label = label;
+      return this;
+    }
+
+    public Builder image(ImageSize image) {
+      this.image = image;
+      return this;
+    }
+
+    public Builder columns(List<Statistics.Column> columns) {
+      this.columns = columns;
+      return this;
+    }
+
+    public Builder stratified(Boolean stratified) {
+      this.stratified = stratified;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public DataRules build() {
+      return new DataRules(
+          heldOutShare, maskedShare, classes, features, label, image, columns, stratified);
+    }
   }
 }

@@ -671,4 +671,142 @@ public record JobSpec(
   public JobSpec withServer(io.tributary.common.job.ServerRules other) {
     return withServer(other == null ? null : other.current());
   }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link JobSpec} by name. A key that is not set gets the default that it
+   * has in a file.
+   */
+  public static final class Builder {
+    private String name;
+    private Long seed;
+    private Integer rounds;
+    private Objective objective;
+    private ModelSpec model;
+    private DataRules data;
+    private LocalTraining local;
+    private RoundRules round;
+    private UpdateRules update;
+    private AggregationRules aggregation;
+    private ServerRules server;
+    private Keep keep;
+    private Integer stopAfter;
+    private PrivacyRules privacy;
+    private EvaluationRules evaluate;
+    private AlgorithmRules algorithm;
+    private AnalysisRules analysis;
+
+    private Builder() {}
+
+    public Builder name(String name) {
+      this.name = name;
+      return this;
+    }
+
+    public Builder seed(Long seed) {
+      this.seed = seed;
+      return this;
+    }
+
+    public Builder rounds(Integer rounds) {
+      this.rounds = rounds;
+      return this;
+    }
+
+    public Builder objective(Objective objective) {
+      this.objective = objective;
+      return this;
+    }
+
+    public Builder model(ModelSpec model) {
+      this.model = model;
+      return this;
+    }
+
+    public Builder data(DataRules data) {
+      this.data = data;
+      return this;
+    }
+
+    public Builder local(LocalTraining local) {
+      this.local = local;
+      return this;
+    }
+
+    public Builder round(RoundRules round) {
+      this.round = round;
+      return this;
+    }
+
+    public Builder update(UpdateRules update) {
+      this.update = update;
+      return this;
+    }
+
+    public Builder aggregation(AggregationRules aggregation) {
+      this.aggregation = aggregation;
+      return this;
+    }
+
+    public Builder server(ServerRules server) {
+      this.server = server;
+      return this;
+    }
+
+    public Builder keep(Keep keep) {
+      this.keep = keep;
+      return this;
+    }
+
+    public Builder stopAfter(Integer stopAfter) {
+      this.stopAfter = stopAfter;
+      return this;
+    }
+
+    public Builder privacy(PrivacyRules privacy) {
+      this.privacy = privacy;
+      return this;
+    }
+
+    public Builder evaluate(EvaluationRules evaluate) {
+      this.evaluate = evaluate;
+      return this;
+    }
+
+    public Builder algorithm(AlgorithmRules algorithm) {
+      this.algorithm = algorithm;
+      return this;
+    }
+
+    public Builder analysis(AnalysisRules analysis) {
+      this.analysis = analysis;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public JobSpec build() {
+      return new JobSpec(
+          name,
+          seed,
+          rounds,
+          objective,
+          model,
+          data,
+          local,
+          round,
+          update,
+          aggregation,
+          server,
+          keep,
+          stopAfter,
+          privacy,
+          evaluate,
+          algorithm,
+          analysis);
+    }
+  }
 }

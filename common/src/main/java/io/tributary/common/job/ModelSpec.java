@@ -467,6 +467,186 @@ public record ModelSpec(
    */
   @Deprecated
   public static ModelSpec ofPreset(String preset) {
-    return new ModelSpec(preset, null, null, null, null, null, null);
+    return builder().preset(preset).build();
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link ModelSpec} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private String preset;
+    private Integer vocabularySize;
+    private Integer width;
+    private Integer layers;
+    private Integer heads;
+    private Integer feedForwardWidth;
+    private Integer contextLength;
+    private Stack stack;
+    private PositionRules position;
+    private AttentionRules attention;
+    private NormRules norm;
+    private FeedForwardRules feedForward;
+    private HeadRules head;
+    private Boolean biases;
+    private TuningRules tuning;
+    private String tokenizer;
+    private Recurrent recurrent;
+    private ExternalConfig external;
+    private String initialWeights;
+    private List<TableConfig.Layer> network;
+    private TableConfig.FirstWeights initializer;
+    private List<String> personal;
+    private BaseModel base;
+
+    private Builder() {}
+
+    public Builder preset(String preset) {
+      this.preset = preset;
+      return this;
+    }
+
+    public Builder vocabularySize(Integer vocabularySize) {
+      this.vocabularySize = vocabularySize;
+      return this;
+    }
+
+    public Builder width(Integer width) {
+      this.width = width;
+      return this;
+    }
+
+    public Builder layers(Integer layers) {
+      this.layers = layers;
+      return this;
+    }
+
+    public Builder heads(Integer heads) {
+      this.heads = heads;
+      return this;
+    }
+
+    public Builder feedForwardWidth(Integer feedForwardWidth) {
+      this.feedForwardWidth = feedForwardWidth;
+      return this;
+    }
+
+    public Builder contextLength(Integer contextLength) {
+      this.contextLength = contextLength;
+      return this;
+    }
+
+    public Builder stack(Stack stack) {
+      this.stack = stack;
+      return this;
+    }
+
+    public Builder position(PositionRules position) {
+      this.position = position;
+      return this;
+    }
+
+    public Builder attention(AttentionRules attention) {
+      this.attention = attention;
+      return this;
+    }
+
+    public Builder norm(NormRules norm) {
+      this.norm = norm;
+      return this;
+    }
+
+    public Builder feedForward(FeedForwardRules feedForward) {
+      this.feedForward = feedForward;
+      return this;
+    }
+
+    public Builder head(HeadRules head) {
+      this.head = head;
+      return this;
+    }
+
+    public Builder biases(Boolean biases) {
+      this.biases = biases;
+      return this;
+    }
+
+    public Builder tuning(TuningRules tuning) {
+      this.tuning = tuning;
+      return this;
+    }
+
+    public Builder tokenizer(String tokenizer) {
+      this.tokenizer = tokenizer;
+      return this;
+    }
+
+    public Builder recurrent(Recurrent recurrent) {
+      this.recurrent = recurrent;
+      return this;
+    }
+
+    public Builder external(ExternalConfig external) {
+      this.external = external;
+      return this;
+    }
+
+    public Builder initialWeights(String initialWeights) {
+      this.initialWeights = initialWeights;
+      return this;
+    }
+
+    public Builder network(List<TableConfig.Layer> network) {
+      this.network = network;
+      return this;
+    }
+
+    public Builder initializer(TableConfig.FirstWeights initializer) {
+      this.initializer = initializer;
+      return this;
+    }
+
+    public Builder personal(List<String> personal) {
+      this.personal = personal;
+      return this;
+    }
+
+    public Builder base(BaseModel base) {
+      this.base = base;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public ModelSpec build() {
+      return new ModelSpec(
+          preset,
+          vocabularySize,
+          width,
+          layers,
+          heads,
+          feedForwardWidth,
+          contextLength,
+          stack,
+          position,
+          attention,
+          norm,
+          feedForward,
+          head,
+          biases,
+          tuning,
+          tokenizer,
+          recurrent,
+          external,
+          initialWeights,
+          network,
+          initializer,
+          personal,
+          base);
+    }
   }
 }

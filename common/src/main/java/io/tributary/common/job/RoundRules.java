@@ -141,4 +141,100 @@ public record RoundRules(
   public long longestOpeningMillis() {
     return openingMillis == null ? 3_600_000 : openingMillis;
   }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link RoundRules} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private Integer cohort;
+    private Double overSelection;
+    private Integer quorum;
+    private Long deadlineMillis;
+    private Long rejoinGraceMillis;
+    private Long evaluationDeadlineMillis;
+    private Long startWaitMillis;
+    private Integer maxAttempts;
+    private Long stallMillis;
+    private Double evaluationQuorum;
+    private Long openingMillis;
+
+    private Builder() {}
+
+    public Builder cohort(Integer cohort) {
+      this.cohort = cohort;
+      return this;
+    }
+
+    public Builder overSelection(Double overSelection) {
+      this.overSelection = overSelection;
+      return this;
+    }
+
+    public Builder quorum(Integer quorum) {
+      this.quorum = quorum;
+      return this;
+    }
+
+    public Builder deadlineMillis(Long deadlineMillis) {
+      this.deadlineMillis = deadlineMillis;
+      return this;
+    }
+
+    public Builder rejoinGraceMillis(Long rejoinGraceMillis) {
+      this.rejoinGraceMillis = rejoinGraceMillis;
+      return this;
+    }
+
+    public Builder evaluationDeadlineMillis(Long evaluationDeadlineMillis) {
+      this.evaluationDeadlineMillis = evaluationDeadlineMillis;
+      return this;
+    }
+
+    public Builder startWaitMillis(Long startWaitMillis) {
+      this.startWaitMillis = startWaitMillis;
+      return this;
+    }
+
+    public Builder maxAttempts(Integer maxAttempts) {
+      this.maxAttempts = maxAttempts;
+      return this;
+    }
+
+    public Builder stallMillis(Long stallMillis) {
+      this.stallMillis = stallMillis;
+      return this;
+    }
+
+    public Builder evaluationQuorum(Double evaluationQuorum) {
+      this.evaluationQuorum = evaluationQuorum;
+      return this;
+    }
+
+    public Builder openingMillis(Long openingMillis) {
+      this.openingMillis = openingMillis;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public RoundRules build() {
+      return new RoundRules(
+          cohort,
+          overSelection,
+          quorum,
+          deadlineMillis,
+          rejoinGraceMillis,
+          evaluationDeadlineMillis,
+          startWaitMillis,
+          maxAttempts,
+          stallMillis,
+          evaluationQuorum,
+          openingMillis);
+    }
+  }
 }

@@ -58,15 +58,11 @@ public record Statistics(List<Summary> columns) {
     @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
     public Column {
       values =
-          new Feature(
-                  name,
-                  null,
-                  values == null ? List.of(0.0, 1.0) : null,
-                  null,
-                  null,
-                  null,
-                  values,
-                  null)
+          Feature.builder()
+              .name(name)
+              .range(values == null ? List.of(0.0, 1.0) : null)
+              .values(values)
+              .build()
               .values();
     }
 

@@ -122,19 +122,21 @@ public record AttentionRules(
 
   /** This kind, full; not for kinds that need a width or number. */
   public static AttentionRules of(Kind kind) {
-    return new AttentionRules(kind, null, null, null, null, null, null, null, null, null);
+    return builder().kind(kind).build();
   }
 
   /** Grouped-query attention, full. */
   public static AttentionRules grouped(int keyValueHeads) {
-    return new AttentionRules(
-        Kind.GROUPED_QUERY, keyValueHeads, null, null, null, null, null, null, null, null);
+    return builder().kind(Kind.GROUPED_QUERY).keyValueHeads(keyValueHeads).build();
   }
 
   /** Latent attention, full. */
   public static AttentionRules latent(int latentWidth, Integer latentRotaryWidth) {
-    return new AttentionRules(
-        Kind.LATENT, null, latentWidth, latentRotaryWidth, null, null, null, null, null, null);
+    return builder()
+        .kind(Kind.LATENT)
+        .latentWidth(latentWidth)
+        .latentRotaryWidth(latentRotaryWidth)
+        .build();
   }
 
   /** The same heads that see the last {@code window} positions. */
@@ -194,5 +196,94 @@ public record AttentionRules(
         yield near || key < globalTokens || query < globalTokens;
       }
     };
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link AttentionRules} by name. A key that is not set gets the default
+   * that it has in a file.
+   */
+  public static final class Builder {
+    private Kind kind;
+    private Integer keyValueHeads;
+    private Integer latentWidth;
+    private Integer latentRotaryWidth;
+    private Pattern pattern;
+    private Integer window;
+    private Integer stride;
+    private Integer blockLength;
+    private Integer globalTokens;
+    private Integer tileLength;
+
+    private Builder() {}
+
+    public Builder kind(Kind kind) {
+      this.kind = kind;
+      return this;
+    }
+
+    public Builder keyValueHeads(Integer keyValueHeads) {
+      this.keyValueHeads = keyValueHeads;
+      return this;
+    }
+
+    public Builder latentWidth(Integer latentWidth) {
+      this.latentWidth = latentWidth;
+      return this;
+    }
+
+    public Builder latentRotaryWidth(Integer latentRotaryWidth) {
+      this.latentRotaryWidth = latentRotaryWidth;
+      return this;
+    }
+
+    public Builder pattern(Pattern pattern) {
+      this.pattern = pattern;
+      return this;
+    }
+
+    public Builder window(Integer window) {
+      this.window = window;
+      return this;
+    }
+
+    public Builder stride(Integer stride) {
+      this.stride = stride;
+      return this;
+    }
+
+    public Builder blockLength(Integer blockLength) {
+      this.blockLength = blockLength;
+      return this;
+    }
+
+    public Builder globalTokens(Integer globalTokens) {
+      this.globalTokens = globalTokens;
+      return this;
+    }
+
+    public Builder tileLength(Integer tileLength) {
+      this.tileLength = tileLength;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public AttentionRules build() {
+      return new AttentionRules(
+          kind,
+          keyValueHeads,
+          latentWidth,
+          latentRotaryWidth,
+          pattern,
+          window,
+          stride,
+          blockLength,
+          globalTokens,
+          tileLength);
+    }
   }
 }

@@ -102,31 +102,23 @@ public record ChatFormat(
    * text.
    */
   public static ChatFormat plain(String begin, String end) {
-    return new ChatFormat(
-        begin,
-        Turn.of("", "\n\n"),
-        Turn.of("User: ", "\n\n"),
-        Turn.of("Assistant: ", end),
-        null,
-        null,
-        null,
-        null,
-        null);
+    return builder()
+        .begin(begin)
+        .system(Turn.of("", "\n\n"))
+        .user(Turn.of("User: ", "\n\n"))
+        .assistant(Turn.of("Assistant: ", end))
+        .build();
   }
 
   /** ChatML, without a default system message. */
   public static ChatFormat chatMl(String begin) {
     Function<String, Turn> turn = role -> Turn.of("<|im_start|>" + role + "\n", "<|im_end|>\n");
-    return new ChatFormat(
-        begin,
-        turn.apply("system"),
-        turn.apply("user"),
-        turn.apply("assistant"),
-        null,
-        null,
-        null,
-        null,
-        null);
+    return builder()
+        .begin(begin)
+        .system(turn.apply("system"))
+        .user(turn.apply("user"))
+        .assistant(turn.apply("assistant"))
+        .build();
   }
 
   private static String checked(String key, String text) {
@@ -139,5 +131,79 @@ public record ChatFormat(
           key + " in model.chat-format holds half a character (a lone surrogate): remove it");
     }
     return text;
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link ChatFormat} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private String begin;
+    private Turn system;
+    private Turn user;
+    private Turn assistant;
+    private String end;
+    private String defaultSystem;
+    private Boolean systemInUser;
+    private Boolean reasoning;
+    private Order order;
+
+    private Builder() {}
+
+    public Builder begin(String begin) {
+      this.begin = begin;
+      return this;
+    }
+
+    public Builder system(Turn system) {
+      this.system = system;
+      return this;
+    }
+
+    public Builder user(Turn user) {
+      this.user = user;
+      return this;
+    }
+
+    public Builder assistant(Turn assistant) {
+      this.assistant = assistant;
+      return this;
+    }
+
+    public Builder end(String end) {
+      this.end = end;
+      return this;
+    }
+
+    public Builder defaultSystem(String defaultSystem) {
+      this.defaultSystem = defaultSystem;
+      return this;
+    }
+
+    public Builder systemInUser(Boolean systemInUser) {
+      this.systemInUser = systemInUser;
+      return this;
+    }
+
+    public Builder reasoning(Boolean reasoning) {
+      this.reasoning = reasoning;
+      return this;
+    }
+
+    public Builder order(Order order) {
+      this.order = order;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public ChatFormat build() {
+      return new ChatFormat(
+          begin, system, user, assistant, end, defaultSystem, systemInUser, reasoning, order);
+    }
   }
 }

@@ -191,4 +191,71 @@ public record Feature(
   public Feature scaledBy(double siteMean, double siteDeviation) {
     return new Feature(name, kind, range, siteMean, siteDeviation, null, null, gap);
   }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link Feature} by name. A key that is not set gets the default that it
+   * has in a file.
+   */
+  public static final class Builder {
+    private String name;
+    private Kind kind;
+    private List<Double> range;
+    private Double mean;
+    private Double deviation;
+    private Scale scale;
+    private List<String> values;
+    private String gap;
+
+    private Builder() {}
+
+    public Builder name(String name) {
+      this.name = name;
+      return this;
+    }
+
+    public Builder kind(Kind kind) {
+      this.kind = kind;
+      return this;
+    }
+
+    public Builder range(List<Double> range) {
+      this.range = range;
+      return this;
+    }
+
+    public Builder mean(Double mean) {
+      this.mean = mean;
+      return this;
+    }
+
+    public Builder deviation(Double deviation) {
+      this.deviation = deviation;
+      return this;
+    }
+
+    public Builder scale(Scale scale) {
+      this.scale = scale;
+      return this;
+    }
+
+    public Builder values(List<String> values) {
+      this.values = values;
+      return this;
+    }
+
+    public Builder gap(String gap) {
+      this.gap = gap;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public Feature build() {
+      return new Feature(name, kind, range, mean, deviation, scale, values, gap);
+    }
+  }
 }

@@ -27,7 +27,7 @@ public record HeadRules(
     Double mean,
     Double deviation) {
   /** The next token, by the token embedding. */
-  public static final HeadRules CAUSAL_LM = new HeadRules(null, null, null, null, null);
+  public static final HeadRules CAUSAL_LM = builder().build();
 
   /** Most classes. */
   public static final int MAX_CLASSES = 10_000;
@@ -127,7 +127,7 @@ public record HeadRules(
 
   /** A language model's. */
   public static HeadRules languageModel(Kind kind, boolean tied) {
-    return new HeadRules(kind, tied, null, null, null);
+    return builder().kind(kind).tied(tied).build();
   }
 
   /** A classifier's. */
@@ -178,5 +178,72 @@ public record HeadRules(
   /** The layer alone, as a checkpoint describes it: without what a job adds. */
   public HeadRules layer() {
     return new HeadRules(kind, tied, pooling, classes, predictedTokens);
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link HeadRules} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private Kind kind;
+    private Boolean tied;
+    private Pooling pooling;
+    private Integer classes;
+    private Integer predictedTokens;
+    private Boolean pairs;
+    private Double mean;
+    private Double deviation;
+
+    private Builder() {}
+
+    public Builder kind(Kind kind) {
+      this.kind = kind;
+      return this;
+    }
+
+    public Builder tied(Boolean tied) {
+      this.tied = tied;
+      return this;
+    }
+
+    public Builder pooling(Pooling pooling) {
+      this.pooling = pooling;
+      return this;
+    }
+
+    public Builder classes(Integer classes) {
+      this.classes = classes;
+      return this;
+    }
+
+    public Builder predictedTokens(Integer predictedTokens) {
+      this.predictedTokens = predictedTokens;
+      return this;
+    }
+
+    public Builder pairs(Boolean pairs) {
+      this.pairs = pairs;
+      return this;
+    }
+
+    public Builder mean(Double mean) {
+      this.mean = mean;
+      return this;
+    }
+
+    public Builder deviation(Double deviation) {
+      this.deviation = deviation;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public HeadRules build() {
+      return new HeadRules(kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation);
+    }
   }
 }

@@ -26,6 +26,12 @@ public record Label(
   /** The label as a column of a table; a row without it is left out. */
   public Feature column() {
     Checks.required("data.label.name", name);
-    return new Feature(name, null, range, mean, deviation, null, classes, null);
+    return Feature.builder()
+        .name(name)
+        .range(range)
+        .mean(mean)
+        .deviation(deviation)
+        .values(classes)
+        .build();
   }
 }

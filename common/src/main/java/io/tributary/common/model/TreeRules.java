@@ -24,8 +24,7 @@ public record TreeRules(
     Double validation,
     String validationColumn) {
   /** Of a job that states none. */
-  public static final TreeRules DEFAULT =
-      new TreeRules(null, null, null, null, null, null, null, null, null);
+  public static final TreeRules DEFAULT = builder().build();
 
   /** Fills defaults and checks the bounds. */
   public TreeRules {
@@ -50,6 +49,88 @@ public record TreeRules(
     } else {
       Checks.absent(
           "analysis.trees.validation", validation, "jobs without analysis.trees.validation-column");
+    }
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link TreeRules} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private Integer count;
+    private Integer maxDepth;
+    private Double learningRate;
+    private Double lambda;
+    private Double gamma;
+    private Double minChildWeight;
+    private Integer maxBins;
+    private Double validation;
+    private String validationColumn;
+
+    private Builder() {}
+
+    public Builder count(Integer count) {
+      this.count = count;
+      return this;
+    }
+
+    public Builder maxDepth(Integer maxDepth) {
+      this.maxDepth = maxDepth;
+      return this;
+    }
+
+    public Builder learningRate(Double learningRate) {
+      this.learningRate = learningRate;
+      return this;
+    }
+
+    public Builder lambda(Double lambda) {
+      this.lambda = lambda;
+      return this;
+    }
+
+    public Builder gamma(Double gamma) {
+      this.gamma = gamma;
+      return this;
+    }
+
+    public Builder minChildWeight(Double minChildWeight) {
+      this.minChildWeight = minChildWeight;
+      return this;
+    }
+
+    public Builder maxBins(Integer maxBins) {
+      this.maxBins = maxBins;
+      return this;
+    }
+
+    public Builder validation(Double validation) {
+      this.validation = validation;
+      return this;
+    }
+
+    public Builder validationColumn(String validationColumn) {
+      this.validationColumn = validationColumn;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public TreeRules build() {
+      return new TreeRules(
+          count,
+          maxDepth,
+          learningRate,
+          lambda,
+          gamma,
+          minChildWeight,
+          maxBins,
+          validation,
+          validationColumn);
     }
   }
 }

@@ -25,7 +25,7 @@ public record TuningRules(
     Boolean freezeA,
     Quantization quantization) {
   /** Everything is trained. */
-  public static final TuningRules FULL = new TuningRules(null, null, null, null, null);
+  public static final TuningRules FULL = builder().build();
 
   /** Linear layers that can have an adapter; which of them a model has depends on its parts. */
   public static final List<String> LINEAR_LAYERS =
@@ -153,11 +153,72 @@ public record TuningRules(
 
   /** This kind; not lora. */
   public static TuningRules of(Kind kind) {
-    return new TuningRules(kind, null, null, null, null);
+    return builder().kind(kind).build();
   }
 
   /** Everything but the embeddings. */
   public static TuningRules frozenEmbeddings() {
-    return new TuningRules(Kind.FULL, null, null, null, true);
+    return builder().kind(Kind.FULL).freezeEmbeddings(true).build();
+  }
+
+  /** Returns a builder, whose callers need no change when this record gets another component. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Sets the components of {@link TuningRules} by name. A key that is not set gets the default that
+   * it has in a file.
+   */
+  public static final class Builder {
+    private Kind kind;
+    private Integer rank;
+    private Double alpha;
+    private List<String> targets;
+    private Boolean freezeEmbeddings;
+    private Boolean freezeA;
+    private Quantization quantization;
+
+    private Builder() {}
+
+    public Builder kind(Kind kind) {
+      this.kind = kind;
+      return this;
+    }
+
+    public Builder rank(Integer rank) {
+      this.rank = rank;
+      return this;
+    }
+
+    public Builder alpha(Double alpha) {
+      this.alpha = alpha;
+      return this;
+    }
+
+    public Builder targets(List<String> targets) {
+      this.targets = targets;
+      return this;
+    }
+
+    public Builder freezeEmbeddings(Boolean freezeEmbeddings) {
+      this.freezeEmbeddings = freezeEmbeddings;
+      return this;
+    }
+
+    public Builder freezeA(Boolean freezeA) {
+      this.freezeA = freezeA;
+      return this;
+    }
+
+    public Builder quantization(Quantization quantization) {
+      this.quantization = quantization;
+      return this;
+    }
+
+    /** Makes the record, with the checks of its constructor. */
+    public TuningRules build() {
+      return new TuningRules(kind, rank, alpha, targets, freezeEmbeddings, freezeA, quantization);
+    }
   }
 }

@@ -18,16 +18,22 @@ final class BenchJobs {
   /** One round of {@code sites} updates of about so many parameters, at least one layer's. */
   static JobSpec oneRound(long parameters, int sites) {
     int layers = (int) Math.max(1, Math.round((double) parameters / LAYER_PARAMETERS));
-    return new JobSpec(
-        "bench",
-        1L,
-        1,
-        null,
-        new ModelSpec(null, 256, WIDTH, layers, 8, FEED_FORWARD_WIDTH, CONTEXT),
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 1, null, 1),
-        new RoundRules(
-            sites, null, sites, LONGEST_MILLIS, LONGEST_MILLIS, LONGEST_MILLIS, LONGEST_MILLIS, 1),
-        null);
+    return JobSpec.builder()
+        .name("bench")
+        .seed(1L)
+        .rounds(1)
+        .model(new ModelSpec(null, 256, WIDTH, layers, 8, FEED_FORWARD_WIDTH, CONTEXT))
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(1).steps(1).build())
+        .round(
+            new RoundRules(
+                sites,
+                null,
+                sites,
+                LONGEST_MILLIS,
+                LONGEST_MILLIS,
+                LONGEST_MILLIS,
+                LONGEST_MILLIS,
+                1))
+        .build();
   }
 }

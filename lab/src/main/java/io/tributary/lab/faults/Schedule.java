@@ -116,7 +116,7 @@ public record Schedule(
         null,
         MODEL,
         null,
-        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
+        LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build(),
         rules,
         new UpdateRules(2.0, 1_000L, null));
   }

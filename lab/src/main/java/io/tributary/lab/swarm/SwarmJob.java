@@ -35,31 +35,25 @@ public final class SwarmJob {
    */
   static JobSpec of(SwarmOptions options) {
     int sites = options.clients();
-    return new JobSpec(
-        NAME,
-        1L,
-        options.allRounds(),
-        null,
-        model(options.parameters()),
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 1, null, 1),
-        new RoundRules(
-            sites,
-            null,
-            sites,
-            LONGEST_MILLIS,
-            LONGEST_MILLIS,
-            LONGEST_MILLIS,
-            LONGEST_MILLIS,
-            ATTEMPTS),
-        null,
-        options.aggregation(),
-        options.server(),
-        null,
-        null,
-        null,
-        null,
-        null);
+    return JobSpec.builder()
+        .name(NAME)
+        .seed(1L)
+        .rounds(options.allRounds())
+        .model(model(options.parameters()))
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(1).steps(1).build())
+        .round(
+            new RoundRules(
+                sites,
+                null,
+                sites,
+                LONGEST_MILLIS,
+                LONGEST_MILLIS,
+                LONGEST_MILLIS,
+                LONGEST_MILLIS,
+                ATTEMPTS))
+        .aggregation(options.aggregation())
+        .server(options.server())
+        .build();
   }
 
   public static ModelSpec model(long parameters) {
