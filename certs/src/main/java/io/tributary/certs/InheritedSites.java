@@ -108,7 +108,7 @@ final class InheritedSites {
 
   private static Stream<SiteName> named(Path folder, String ending) {
     return Files.isDirectory(folder) && Files.isReadable(folder)
-        ? SiteRegister.sites(folder, ending).stream()
+        ? RegisterFiles.sites(folder, ending).stream()
         : Stream.empty();
   }
 
