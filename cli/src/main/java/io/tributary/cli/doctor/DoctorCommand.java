@@ -8,7 +8,7 @@ import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.Version;
-import io.tributary.cli.certs.CertsCommand;
+import io.tributary.cli.certs.CertsListCommand;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
@@ -157,7 +157,7 @@ final class DoctorCommand extends Verb {
       }
       List<String> warnings = new ArrayList<>();
       if (directory != null) {
-        for (CertsCommand.ListAll.Row row : CertsCommand.ListAll.rows(directory)) {
+        for (CertsListCommand.Row row : CertsListCommand.rows(directory)) {
           facts.putIfAbsent(row.name(), row.state() + ", ends at " + row.until());
           Optional.ofNullable(row.warning()).ifPresent(warnings::add);
         }

@@ -1,0 +1,63 @@
+package io.tributary.cli.certs;
+
+import static io.tributary.common.config.UserErrorException.usage;
+
+import io.tributary.certs.HostNames;
+import io.tributary.common.wire.Route;
+import io.tributary.coordinator.CoordinatorConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import picocli.CommandLine.Option;
+
+/** Lets a site in that makes its own key. */
+abstract class AdmissionVerb extends AuthorityVerb {
+  @Option(names = "--site", required = true, description = "Name of the site.")
+  String site;
+
+  @Option(
+      names = "--address",
+      paramLabel = "HOST:PORT",
+      description =
+          "Where the site reaches the coordinator. Default: the first name in its"
+              + " certificate that other machines can dial, and the port of a coordinator.yaml"
+              + " beside --dir, or 7443.")
+  private String address;
+
+  @Option(
+      names = "--days",
+      description = "Life of the site's certificate, and of each renewal. Default: 30.")
+  Integer days;
+
+  final String address() {
+    HostNames hosts = authority(null, null).coordinatorHosts();
+    Route route =
+        Route.to(
+            address != null
+                ? address
+                : hosts
+                    .first()
+                    .orElseThrow(
+                        () ->
+                            usage(
+                                "--address is missing: the coordinator's certificate has"
+                                    + " wildcards only")));
+    Path config = directory.toAbsolutePath().resolveSibling("coordinator.yaml");
+    if (address == null && Files.exists(config)) {
+      route = Route.to(route.host() + ":" + CoordinatorConfig.read(config).listen().port());
+    }
+    if (!hosts.cover(route.host())) {
+      throw usage(
+          "the coordinator's certificate is for %s, not for %s: add that by `tributary certs issue --coordinator --host %2$s`"
+              .formatted(hosts.values(), route.host()));
+    }
+    if (HostNames.LOCAL.cover(route.host())) {
+      err()
+          .println(
+              route
+                  + " is reached from this machine only; `certs issue --coordinator --host NAME`"
+                  + " adds a name for others.");
+    }
+    err().println("The site will dial " + route + "; --address names another.");
+    return route.address();
+  }
+}

@@ -1,0 +1,168 @@
+package io.tributary.cli.certs;
+
+import io.tributary.certs.CertificateAuthority;
+import io.tributary.certs.HostNames;
+import io.tributary.cli.Usage;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.tls.SiteName;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code certs issue}. */
+@Command(
+    name = "issue",
+    description = {
+      "Make a key and a certificate for a site or a person, or renew the coordinator's.",
+      "An earlier key of that site or person is revoked. --site is for trials on one"
+          + " machine: use `certs invite` for real sites.",
+      "After --coordinator, restart the coordinator. Sites keep their certificates."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tributary certs issue --dir pki --site mercy",
+      "  tributary certs issue --dir pki --operator ada",
+      "  tributary certs issue --dir pki --coordinator --host fed.example.org"
+    })
+final class CertsIssueCommand extends AuthorityVerb {
+  @ArgGroup(multiplicity = "1")
+  private Owner owner;
+
+  @Option(
+      names = "--host",
+      description =
+          "With --coordinator: one more name or address by which sites reach it; may be"
+              + " repeated. The names so far stay.")
+  private List<String> hosts;
+
+  @Option(
+      names = "--out",
+      description = "Where the files go. Default: DIR/sites/SITE, or DIR/people/NAME.")
+  private Path out;
+
+  @Option(names = "--only", description = "With --host: drop the earlier names.")
+  private boolean only;
+
+  @Option(
+      names = "--days",
+      description =
+          "Days for which it is valid. Default: 30 for a site, 397 for others and in an"
+              + " authority that was made without an issuer.")
+  private Integer days;
+
+  @Option(
+      names = "--root-key",
+      paramLabel = "FILE",
+      description = "With --coordinator: the root's key. Default: DIR/ca-key.pem.")
+  private Path rootKey;
+
+  @Option(names = "--force", description = "Replace the files of a site or a person.")
+  private boolean force;
+
+  /** One of two. */
+  static final class Owner {
+    @Option(names = "--site", required = true, description = "Name of the site.")
+    private String site;
+
+    @Option(
+        names = "--coordinator",
+        required = true,
+        description = "Renew the certificates of coordinator and receipt signer.")
+    private boolean coordinator;
+
+    @Option(
+        names = "--operator",
+        paramLabel = "NAME",
+        required = true,
+        description = "A person who may steer jobs and sites, and fetch models.")
+    private String operator;
+
+    @Option(
+        names = "--auditor",
+        paramLabel = "NAME",
+        required = true,
+        description = "A person who may read everything but models.")
+    private String auditor;
+
+    @Option(
+        names = "--steward",
+        paramLabel = "NAME@SITE",
+        required = true,
+        description = "A person who may read the jobs, and the audit of that site.")
+    private String steward;
+  }
+
+  @Override
+  public Integer call() {
+    if (only && hosts == null) {
+      throw new UserErrorException(
+          UserErrorException.Kind.USAGE, "--only goes with --host: name what sites will dial");
+    }
+    CertificateAuthority authority = authority(days, rootKey);
+    if (owner.coordinator) {
+      if (out != null) {
+        throw new UserErrorException(
+            UserErrorException.Kind.USAGE,
+            "--out goes with --site: the coordinator's files stay in --dir");
+      }
+      renewCoordinator(authority);
+      return 0;
+    }
+    if (hosts != null) {
+      throw new UserErrorException(
+          UserErrorException.Kind.USAGE,
+          "--host goes with --coordinator: a site's certificate has its name only");
+    }
+    if (owner.site == null) {
+      String[] parts =
+          Stream.of(owner.operator, owner.auditor, owner.steward)
+              .filter(Objects::nonNull)
+              .findFirst()
+              .orElseThrow()
+              .split("@", -1);
+      Usage.require(
+          parts.length == (owner.steward == null ? 1 : 2)
+              && Stream.of(parts).allMatch(part -> SiteName.ifValid(part).isPresent()),
+          "name a person with a-z 0-9 . _ -, such as ada; name a steward with the site,"
+              + " such as ada@north");
+      report(
+          authority.issuePerson(
+              owner.steward != null
+                  ? "steward/" + parts[1]
+                  : owner.operator != null ? "operator" : "auditor",
+              new SiteName(parts[0]),
+              out == null ? directory.resolve("people").resolve(parts[0]) : out,
+              force));
+      err()
+          .println(
+              "Hand this directory over as you would a password. Its place is that person's"
+                  + " ~/.tributary. An earlier key of this name is revoked.");
+      return 0;
+    }
+    SiteName name = Usage.checked(() -> new SiteName(owner.site));
+    warnOfSecondKey(name, null);
+    report(out == null ? authority.issueSite(name, force) : authority.issueSite(name, out, force));
+    return 0;
+  }
+
+  private void renewCoordinator(CertificateAuthority authority) {
+    HostNames names =
+        only
+            ? new HostNames(hosts)
+            : hosts == null
+                ? authority.coordinatorHosts()
+                : authority.coordinatorHosts().and(new HostNames(hosts));
+    report(authority.renewCoordinator(names));
+    PrintWriter notes = err();
+    notes.printf(
+        "Sites reach this coordinator as %s.%n"
+            + "A coordinator that runs uses the old certificate until you start it again.%n",
+        String.join(", ", names.values()));
+  }
+}
