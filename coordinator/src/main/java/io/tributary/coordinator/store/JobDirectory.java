@@ -58,7 +58,7 @@ public record JobDirectory(Path root) {
 
   /** Returns where a site's folded update is kept. */
   public Path keptUpdate(int round, SiteName site) {
-    return SpoolUploadStore.keptFile(kept(), round, site);
+    return SpoolDirectory.keptFile(kept(), round, site);
   }
 
   /** Returns the file of round records. */

@@ -339,7 +339,7 @@ public final class LogReplay {
 
   private UpdateSource kept(UploadRow row, LogEntry.Folded folded)
       throws IOException, NotReplayable {
-    Path file = SpoolUploadStore.keptFile(directory.kept(), row.round(), row.site());
+    Path file = SpoolDirectory.keptFile(directory.kept(), row.round(), row.site());
     if (!Files.exists(file)) {
       throw new NotReplayable(file + " is missing: was the job started with --keep-spools?");
     }
@@ -350,7 +350,7 @@ public final class LogReplay {
     SpoolCipher cipher =
         RoundKeys.ofKept(
             encryption,
-            SpoolUploadStore.keptRound(directory.kept(), row.round()),
+            SpoolDirectory.keptRound(directory.kept(), row.round()),
             job.runId(),
             row.round(),
             row.attempt(),
@@ -361,7 +361,7 @@ public final class LogReplay {
       throw new NotReplayable(
           file + " has digest " + actual + " but the log says " + folded.updateDigest());
     }
-    return () -> SpoolUploadStore.reader(file, cipher);
+    return () -> SpoolDirectory.reader(file, cipher);
   }
 
   /** Says why a round cannot be folded again. */

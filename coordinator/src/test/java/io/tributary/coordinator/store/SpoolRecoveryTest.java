@@ -206,7 +206,7 @@ class SpoolRecoveryTest {
   @Test
   void aDamageIsSaidInOneLine() {
     upload(newStore(), Samples.NORTH, Samples.update(0.5f));
-    assertThat(new SpoolUploadStore.Damage(committed().get(0), "FILE is missing"))
+    assertThat(new SpoolExamination.Damage(committed().get(0), "FILE is missing"))
         .hasToString("site north, round 1: FILE is missing");
   }
 

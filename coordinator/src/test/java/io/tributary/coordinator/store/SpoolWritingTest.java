@@ -53,7 +53,7 @@ class SpoolWritingTest {
     byte[] content = new byte[CHUNKS * CHUNK_BYTES];
     new Random(1).nextBytes(content);
     Manifest manifest = Manifest.of(ByteBuffer.wrap(content), CHUNK_BYTES);
-    SpoolUploadStore.Upload upload = store().new Upload(Samples.NORTH, Samples.task(4, 1));
+    SpoolUpload upload = store().newUpload(Samples.NORTH, Samples.task(4, 1));
     assertThat(upload.open(manifest).cardinality()).isEqualTo(CHUNKS);
     for (int i = 0; i < CHUNKS; i++) {
       ByteBuf chunk = Unpooled.wrappedBuffer(content, i * CHUNK_BYTES, CHUNK_BYTES);
@@ -71,8 +71,12 @@ class SpoolWritingTest {
 
   @Test
   void theDiskIsAskedForAnAttemptsDirectoryOnceAndAgainWhenItWasErased() throws IOException {
-    SpoolUploadStore files = store();
-    Path spool = new JobDirectory(home.resolve("job")).spool();
+    JobDirectory job = new JobDirectory(home.resolve("job"));
+    job.create();
+    Path spool = job.spool();
+    RoundKeys keys = new RoundKeys(job.keys(), Samples.RUN.runId(), SpoolEncryption.NONE);
+    SpoolDirectory files =
+        new SpoolDirectory(Samples.RUN, Samples.ledgerAtRound(3), keys, spool, Optional.empty());
     assertThat(forced(spool, () -> files.prepare(4, 1))).isPositive();
     assertThat(forced(spool, () -> files.prepare(4, 1))).isZero();
     files.release(4, 1, Samples.NORTH); // the last update's file: the directory goes with it
