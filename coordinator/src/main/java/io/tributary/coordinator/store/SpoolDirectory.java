@@ -64,8 +64,12 @@ final class SpoolDirectory {
     this.keptDirectory = keptDirectory;
   }
 
+  private Path attemptDirectory(int round, int attempt) {
+    return spoolDirectory.resolve(round + "." + attempt);
+  }
+
   Path file(int round, int attempt, SiteName site) {
-    return spoolDirectory.resolve(round + "." + attempt).resolve(site + SUFFIX);
+    return attemptDirectory(round, attempt).resolve(site + SUFFIX);
   }
 
   /** Where a folded update stands for replay. */
@@ -82,7 +86,7 @@ final class SpoolDirectory {
    * is asked once an attempt, not by each of its sites.
    */
   synchronized void prepare(int round, int attempt) throws IOException {
-    Path directory = spoolDirectory.resolve(round + "." + attempt);
+    Path directory = attemptDirectory(round, attempt);
     if (!directory.equals(prepared) || !Files.isDirectory(directory)) {
       DurableFiles.createOwnerOnlyDirectories(directory);
       prepared = directory;
@@ -93,10 +97,11 @@ final class SpoolDirectory {
   void release(int round, int attempt, SiteName site) throws IOException {
     Path file = file(round, attempt, site);
     boolean unusedReleased = release(file, round, attempt, site);
-    if (Files.isDirectory(file.getParent())) {
-      DurableFiles.syncDirectory(file.getParent());
+    Path directory = attemptDirectory(round, attempt);
+    if (Files.isDirectory(directory)) {
+      DurableFiles.syncDirectory(directory);
     }
-    deleteIfEmpty(file.getParent());
+    deleteIfEmpty(directory);
   }
 
   /** Whoever calls it makes the directory durable afterwards: once for all files of it. */
