@@ -152,7 +152,7 @@ final class AdminApi {
   }
 
   private Answer result(String job) {
-    return Answer.of(200, JobResult.of(views().of(views().named(job))));
+    return Answer.of(200, JobResults.of(views().of(views().named(job))));
   }
 
   private Answer check(JobSpec job) {

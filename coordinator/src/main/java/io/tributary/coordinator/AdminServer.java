@@ -66,16 +66,16 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(MAX_WAITING));
   private final Sites sites;
-  private final Function<String, JobSheet> newSheet;
+  private final Function<String, LiveSheet> newSheet;
   private final BooleanSupplier ready;
-  private final Map<String, JobSheet> sheets = new NewestMap<>(MAX_SHEETS);
+  private final Map<String, LiveSheet> sheets = new NewestMap<>(MAX_SHEETS);
   private final Map<JobView, JobStatus> resting =
       Collections.synchronizedMap(new NewestMap<>(MAX_SHEETS));
 
   AdminServer(
       Jobs jobs,
       Sites sites,
-      Function<String, JobSheet> newSheet,
+      Function<String, LiveSheet> newSheet,
       BooleanSupplier ready,
       Books books) {
     this.books = books;
@@ -105,7 +105,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
                 sheets
                     .computeIfAbsent(job.job(), newSheet)
                     .live(job, status(job), all, PageServer.soon(words)))
-        .orElseGet(() -> JobSheet.withoutJobs(PageServer.soon(words)));
+        .orElseGet(() -> LiveSheet.withoutJobs(PageServer.soon(words)));
   }
 
   /** The jobs that run, or else the newest. */

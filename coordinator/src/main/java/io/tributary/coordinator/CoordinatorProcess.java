@@ -68,7 +68,7 @@ public final class CoordinatorProcess {
       server.close(); // jobs that are not done are suspended
       return end.isDone() ? Optional.of(end.join()) : Optional.empty();
     } catch (CompletionException e) {
-      throw CoordinatorServer.explained(e);
+      throw FatalErrors.explained(e);
     } finally {
       server.close();
       ended.countDown();

@@ -69,11 +69,6 @@ public final class CoordinatorServer implements AutoCloseable {
   /** Longest time that {@link #close} waits until where every job stands is written. */
   public static final long STOP_TIMEOUT_MILLIS = 10_000;
 
-  /** Ends what is told of a cause that its operator can put right. */
-  static final String STOPPED =
-      "; the coordinator has stopped, and nothing that it has confirmed to a site is lost: put that"
-          + " right and start it again, it goes on where it stood";
-
   private static final String SOFTWARE = "tributary-coordinator";
   private static final int DISK_THREADS = 4;
 
@@ -162,7 +157,7 @@ public final class CoordinatorServer implements AutoCloseable {
               new AdminServer(
                   core.jobs(),
                   core.sites(),
-                  name -> new JobSheet(ledger, name, own.root()),
+                  name -> new LiveSheet(ledger, name, own.root()),
                   () -> serving && !core.failed().isDone(),
                   new AdminServer.Books(
                       audit,
@@ -230,7 +225,7 @@ public final class CoordinatorServer implements AutoCloseable {
     try {
       core.examine().join();
     } catch (CompletionException e) {
-      throw explained(e);
+      throw FatalErrors.explained(e);
     }
   }
 
@@ -355,35 +350,13 @@ public final class CoordinatorServer implements AutoCloseable {
     return core.idle()
         .exceptionally(
             failure -> {
-              throw explained(failure);
+              throw FatalErrors.explained(failure);
             });
   }
 
   /** Completes with what to tell the user when no job can go on; {@link #close} is to be called. */
   public CompletableFuture<UserErrorException> failed() {
-    return core.failed().thenApply(CoordinatorServer::explained);
-  }
-
-  /** What to tell the user of it. */
-  static UserErrorException explained(Throwable failure) {
-    Throwable cause = failure;
-    while ((cause instanceof ExecutionException || cause instanceof CompletionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    if (cause instanceof UserErrorException user) {
-      return user;
-    } else if (cause instanceof LedgerException || cause instanceof UncheckedIOException) {
-      return new UserErrorException(
-          UserErrorException.Kind.FAILED, cause.getMessage() + STOPPED, cause);
-    }
-    return new UserErrorException(
-        UserErrorException.Kind.FAILED,
-        ("the coordinator met a defect and has stopped (%s); nothing that it has confirmed to a"
-                + " site is lost: start it again and it goes on where it stood; please report this"
-                + " with the log")
-            .formatted(cause),
-        cause);
+    return core.failed().thenApply(FatalErrors::explained);
   }
 
   /**

@@ -27,6 +27,6 @@ public interface JobReader {
 
   /** The result of a completed analysis. */
   default JobResult result(String name) {
-    return JobResult.of(job(name).job());
+    return JobResults.of(job(name).job());
   }
 }

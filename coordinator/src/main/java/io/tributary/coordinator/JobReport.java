@@ -91,7 +91,7 @@ final class JobReport {
     last.ifPresent(
         record ->
             sections.addAll(
-                JobResult.report(
+                JobResults.report(
                         CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
                     .report(evidence)));
     sections.addAll(List.of(log, origin(last, about), figures.rounds(history), figures.yaml()));

@@ -366,8 +366,7 @@ final class ServedJobs implements Jobs {
       UserErrorException cannotGoOn =
           failed(
               "job %s cannot go on: %s%s"
-                  .formatted(
-                      now.name(), summary.orElseThrow().reason(), CoordinatorServer.STOPPED));
+                  .formatted(now.name(), summary.orElseThrow().reason(), FatalErrors.STOPPED));
       wish.ifPresent(waiting -> waiting.answer().completeExceptionally(cannotGoOn));
       fail(cannotGoOn);
       return;
@@ -507,7 +506,7 @@ final class ServedJobs implements Jobs {
                 return;
               }
               failure = Optional.of(cause);
-              String why = CoordinatorServer.explained(cause).getMessage();
+              String why = FatalErrors.explained(cause).getMessage();
               audit.event("failed", "", "The coordinator has stopped: " + why);
               sites.admitNoMore();
               try {

@@ -32,9 +32,9 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
    */
   public static void requireSupported(Path directory) {
     HuggingFaceConfig config = HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG));
-    if (Checkpoint.family(config).likeLlama()) {
+    if (Families.isLikeLlama(Families.of(config))) {
       var unusedChecked =
-          PretrainedImport.checked(
+          Malformed.checked(
               config.path(), () -> new LlamaKind(config).parts(ImportOptions.DEFAULTS));
     }
   }
@@ -56,9 +56,10 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
       Path directory, String name, String revision, List<String> wanted, HeadRules.Kind kind) {
     SourceFiles files = SourceFiles.in(directory);
     try (Checkpoint checkpoint = new Checkpoint(files)) {
-      TaskHead head = checkpoint.heads().chosen(kind, wanted);
+      TaskHead head = checkpoint.described().heads().chosen(kind, wanted);
       // All that needs no weights is checked first.
-      TransformerConfig model = checkpoint.model(BaseOutline.unpacked(name, revision), head);
+      TransformerConfig model =
+          checkpoint.described().model(BaseOutline.unpacked(name, revision), head);
       List<Checkpoint.Part> parts = checkpoint.parts(model);
       requireTokens(files, tokens(files), model.vocabularySize());
       String digest =
@@ -81,12 +82,12 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
   public static BaseImport of(BaseModel packed, List<String> wanted, HeadRules.Kind kind)
       throws IOException {
     try (Checkpoint checkpoint = Checkpoint.of(packed)) {
-      TaskHead head = checkpoint.heads().chosen(kind, wanted);
+      TaskHead head = checkpoint.described().heads().chosen(kind, wanted);
       if (!BaseFiles.holds(packed.in(BaseFiles.cache()), packed)) {
         DurableFiles.createOwnerOnlyDirectories(BaseFiles.cache());
         BaseFiles.place(BaseFiles.locate(packed), BaseFiles.cache());
       }
-      return new BaseImport(checkpoint.model(packed, head), head.classes());
+      return new BaseImport(checkpoint.described().model(packed, head), head.classes());
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(packed + ": " + e.getMessage(), e);
     }

@@ -60,7 +60,7 @@ public final class BaseOutline {
 
   /** Whether it names one of the native families. */
   public boolean isNative() {
-    return Checkpoint.isNative(config);
+    return Families.isNative(config);
   }
 
   /** What the headers of its weights say; empty without them. */
@@ -70,14 +70,16 @@ public final class BaseOutline {
 
   /** The head for a job's kind and classes; either may be null. */
   public BaseSource.Head head(HeadRules.Kind kind, List<String> wanted) {
-    return BaseSource.head(config, kind, wanted);
+    return TaskHead.forJob(config, kind, wanted);
   }
 
   /** What {@link BaseImport#of} would make of a native family, as far as sizes go. */
   public BaseImport imported(String name, List<String> wanted, HeadRules.Kind kind) {
-    try (Checkpoint checkpoint = Checkpoint.withoutTensors(config)) {
+    try (TensorFile none = new TensorFile(config.path())) {
+      CheckpointModel checkpoint = new CheckpointModel(config, none, () -> NO_TOKENIZER);
       TaskHead head =
-          TaskHead.chosen(kind, wanted, TaskHead.stated(config), checkpoint.family().encoder());
+          TaskHead.chosen(
+              kind, wanted, TaskHead.stated(config), Families.isEncoder(checkpoint.family()));
       return new BaseImport(checkpoint.model(unpacked(name, null), head), head.classes());
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(name + ": " + e.getMessage(), e);

@@ -6,7 +6,6 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.stream.IntStream;
 
@@ -75,18 +74,7 @@ public final class BaseSource {
 
   /** The head for a job's kind and classes; either may be null. */
   public Head head(HeadRules.Kind kind, List<String> wanted) {
-    return head(files.json(SourceFiles.CONFIG), kind, wanted);
-  }
-
-  static Head head(HuggingFaceConfig config, HeadRules.Kind kind, List<String> wanted) {
-    Optional<TaskHead> own = TaskHead.stated(config);
-    TaskHead head = TaskHead.chosen(kind, wanted, own, false);
-    return new Head(
-        head.kind().languageModel()
-            ? HeadRules.languageModel(head.kind(), false)
-            : HeadRules.ofFamily(head.kind(), head.logits()),
-        head.classes(),
-        own.equals(Optional.of(head)));
+    return TaskHead.forJob(files.json(SourceFiles.CONFIG), kind, wanted);
   }
 
   /** The base model that these files pack into. */

@@ -9,7 +9,6 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.BertTensors;
 import io.tributary.training.mapping.TensorMapping;
-import io.tributary.training.pretrained.PretrainedImport.Kind;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +19,7 @@ import java.util.Optional;
  *
  * <p>RoBERTa, XLM-R and DistilBERT have the same blocks. Their heads are {@link StoredHeads}.
  */
-final class BertKind implements Kind {
+final class BertKind implements ModelKind {
   private static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
       Map.of(
           "gelu", FeedForwardRules.Kind.GELU_ERF,
@@ -60,12 +59,12 @@ final class BertKind implements Kind {
   }
 
   /** From {@code config.json} of an encoder. */
-  static Kind of(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
+  static ModelKind of(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
     config.choice("position_embedding_type", "absolute", Map.of("absolute", true));
     config.requireOff("is_decoder", "a decoder of BERT's kind");
     config.requireOff("add_cross_attention", "cross-attention in BERT");
     config.requireAbsent("embedding_size", "an embedding of another width");
-    String prefix = family.prefixIn(file);
+    String prefix = Families.prefixIn(family, file);
     boolean old = file.tensors().containsKey(prefix + "embeddings.LayerNorm.gamma");
     if (family == Checkpoint.Family.DISTILBERT) {
       return distilled(config, BertTensors.named(prefix, old).ofDistilBert());
@@ -90,7 +89,7 @@ final class BertKind implements Kind {
    * From an ONNX file with BERT's names. Number of heads, epsilon and activation stand in its graph
    * only, and are read from there.
    */
-  static Kind of(OnnxFile onnx) {
+  static ModelKind of(OnnxFile onnx) {
     TensorFile file = onnx.tensors();
     List<Long> words = matrix(file, "embeddings.word_embeddings.weight");
     List<Long> positions = matrix(file, "embeddings.position_embeddings.weight");
@@ -141,7 +140,7 @@ final class BertKind implements Kind {
         BaseVariant.PLAIN);
   }
 
-  private static Kind distilled(HuggingFaceConfig config, BertTensors tensors) {
+  private static ModelKind distilled(HuggingFaceConfig config, BertTensors tensors) {
     return new BertKind(
         new Sizes(
             config.size("vocab_size"),
@@ -165,7 +164,7 @@ final class BertKind implements Kind {
   public TransformerBuilder parts(ImportOptions options) {
     HeadRules masked = HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true);
     // The sizes are checked when it is built: with a base, they have other bounds.
-    return new TransformerConfig(2, 1, 1, 1, 1, options.contextOf(sizes.positions()))
+    return new TransformerConfig(2, 1, 1, 1, 1, ImportChoices.contextOf(options, sizes.positions()))
         .edit()
         .vocabularySize(sizes.vocabularySize())
         .width(sizes.width())
@@ -175,7 +174,7 @@ final class BertKind implements Kind {
         .stack(Stack.ENCODER)
         .norm(new NormRules(NormRules.Kind.LAYER_NORM, NormRules.Place.AFTER, sizes.epsilon()))
         .feedForward(FeedForwardRules.of(sizes.activation()))
-        .head(options.headOr(masked));
+        .head(ImportChoices.headOr(options, masked));
   }
 
   @Override

@@ -1,23 +1,15 @@
 package io.tributary.training.pretrained;
 
-import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
-import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.HeadRules;
-import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.TuningRules;
 import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * An open Hugging Face model, in a directory or as a base model's file. Its tensors are read piece
@@ -51,14 +43,6 @@ public final class Checkpoint implements AutoCloseable {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    boolean encoder() {
-      return this != GPT2 && !likeLlama();
-    }
-
-    boolean likeLlama() {
-      return this == LLAMA || this == QWEN2 || this == QWEN3;
-    }
-
     /** The class of transformers with this head. */
     public String architecture(HeadRules head) {
       return className
@@ -80,13 +64,6 @@ public final class Checkpoint implements AutoCloseable {
       String name = tensor.replaceFirst("\\.gamma$", ".weight").replaceFirst("\\.beta$", ".bias");
       return name.startsWith(prefix) || OF_A_HEAD.matcher(name).lookingAt() ? name : prefix + name;
     }
-
-    /** Where the backbone's names begin; a model that was saved without a head has no prefix. */
-    String prefixIn(TensorFile file) {
-      return file.tensors().keySet().stream().anyMatch(name -> name.startsWith(prefix))
-          ? prefix
-          : "";
-    }
   }
 
   /** How a tensor of the checkpoint lies in ours. */
@@ -102,40 +79,28 @@ public final class Checkpoint implements AutoCloseable {
   /** One tensor of the checkpoint, and the columns of ours that it fills. */
   public record Part(String theirs, String ours, int firstColumn, int columns, Form form) {}
 
-  private static final Map<String, Family> FAMILIES =
-      Stream.of(Family.values()).collect(Collectors.toMap(Family::modelType, family -> family));
-
-  /** Until a job chooses. Not full: the weights of a large model fit no flat vector. */
-  private static final TuningRules UNTUNED = TuningRules.lora(8, 16, "attention.input");
-
   private final SourceFiles files;
-  private final HuggingFaceConfig config;
   private final Family family;
   private final TensorFile tensors;
-  private final PretrainedImport.Kind kind;
-  private final StoredHeads heads;
+  private final CheckpointModel described;
 
   Checkpoint(SourceFiles files) {
-    this(files, files.json(SourceFiles.CONFIG));
-  }
-
-  /** Without files it has only sizes, for a {@link BaseOutline}. */
-  private Checkpoint(SourceFiles files, HuggingFaceConfig config) {
+    HuggingFaceConfig config = files.json(SourceFiles.CONFIG);
     this.files = files;
-    this.config = config;
-    this.family = family(config);
-    this.tensors = files == null ? new TensorFile(config.path()) : files.tensors();
-    this.heads = new StoredHeads(config, tensors, family);
+    this.family = Families.of(config);
+    this.tensors = files.tensors();
     try {
-      this.kind = PretrainedImport.kind(config, tensors);
+      this.described =
+          new CheckpointModel(
+              config, tensors, () -> TokenizerFile.digest(files.read(SourceFiles.TOKENIZER)));
     } catch (RuntimeException e) {
       tensors.close();
       throw e;
     }
   }
 
-  static Checkpoint withoutTensors(HuggingFaceConfig config) {
-    return new Checkpoint(null, config);
+  CheckpointModel described() {
+    return described;
   }
 
   /** Opens a base model that {@link BaseFiles} finds. */
@@ -145,24 +110,7 @@ public final class Checkpoint implements AutoCloseable {
 
   /** Whether the {@code config.json} of a directory names one of the families. */
   public static boolean isNative(Path directory) {
-    return isNative(HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)));
-  }
-
-  static boolean isNative(HuggingFaceConfig config) {
-    return FAMILIES.containsKey(config.text("model_type"));
-  }
-
-  static Family family(HuggingFaceConfig config) {
-    return config.choice("model_type", "", FAMILIES);
-  }
-
-  StoredHeads heads() {
-    return heads;
-  }
-
-  /** Whether a model without a base can have its blocks. */
-  boolean isPlain() {
-    return kind.variant().equals(BaseVariant.PLAIN);
+    return Families.isNative(HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)));
   }
 
   /** Its family. */
@@ -172,64 +120,15 @@ public final class Checkpoint implements AutoCloseable {
 
   /** Most tokens that it reads at once. */
   public int positions() {
-    return Math.min(
-        TransformerConfig.MAX_SIZE,
-        config.size(family == Family.GPT2 ? "n_positions" : "max_position_embeddings")
-            - kind.variant().firstPosition());
+    return described.positions();
   }
 
-  /** The model with a head and all its positions, over the file that {@code packed} names. */
-  TransformerConfig model(BaseModel packed, TaskHead head) {
-    BaseModel base = Kinds.with(packed, "variant", isPlain() ? null : kind.variant());
-    base = Kinds.with(base, "pooler", heads.hasPooler());
-    base = Kinds.with(base, "classifier", heads.holds(head));
-    TransformerConfig model = model(base, head.kind(), head.logits());
-    UnknownKeys.refuse(config);
-    return model;
-  }
-
-  private TransformerConfig model(BaseModel base, HeadRules.Kind head, Integer logits) {
-    if (head.languageModel() && family.encoder() != (head == HeadRules.Kind.MASKED_LM)) {
-      throw UserErrorException.usage(
-          "%s is %s, which has no head %s: choose another model"
-              .formatted(base, family.encoder() ? "an encoder" : "a decoder", head));
-    }
-    return PretrainedImport.checked(
-        config.path(),
-        () -> {
-          TransformerBuilder model =
-              kind.parts(new ImportOptions(null, null, null, positions(), false, 0));
-          if (head != HeadRules.Kind.CAUSAL_LM) {
-            model.head(head.languageModel() ? heads.masked() : HeadRules.ofFamily(head, logits));
-          }
-          return model
-              .base(base)
-              .tuning(UNTUNED)
-              .tokenizer(
-                  files == null
-                      ? BaseOutline.NO_TOKENIZER
-                      : TokenizerFile.digest(files.read(SourceFiles.TOKENIZER)))
-              .build();
-        });
-  }
-
-  /** The same for a job's model, which may differ from it in tuning and a shorter context only. */
+  /**
+   * The model with all its positions. A job's model may differ from it in tuning and a shorter
+   * context only.
+   */
   public TransformerConfig whole(TransformerConfig tuned) {
-    TransformerConfig whole = model(tuned.base(), tuned.head().kind(), tuned.head().classes());
-    if (!tuned.variant().equals(kind.variant())
-        || tuned.contextLength() > whole.contextLength()
-        || !tuned
-            .edit()
-            .contextLength(whole.contextLength())
-            .tuning(whole.tuning())
-            .head(tuned.head().layer())
-            .build()
-            .equals(whole)) {
-      throw UserErrorException.usage(
-          "the sizes or parts under model are not those of the base model %s, which has %d positions: let model.from fill them in"
-              .formatted(tuned.base(), whole.contextLength()));
-    }
-    return whole;
+    return described.whole(tuned);
   }
 
   /**
@@ -237,24 +136,17 @@ public final class Checkpoint implements AutoCloseable {
    * checked.
    */
   public List<Part> parts(TransformerConfig whole) {
-    return list(whole).parts();
+    return described.list(whole).parts();
   }
 
   /** Its tensors that a {@link #whole} model does not compute with, such as another head's. */
   public List<String> unused(TransformerConfig whole) {
-    return list(whole).unused();
-  }
-
-  private PartList list(TransformerConfig whole) {
-    PartList list = new PartList(whole, tensors);
-    kind.fill(list, whole);
-    heads.describe(whole, list);
-    return list;
+    return described.list(whole).unused();
   }
 
   /** What BERT adds to the second text of a pair, beyond what it adds to the first; else zeros. */
   public float[] secondType(int width) {
-    String types = family.prefixIn(tensors) + "embeddings.token_type_embeddings.weight";
+    String types = Families.prefixIn(family, tensors) + "embeddings.token_type_embeddings.weight";
     float[] rows = new float[2 * width];
     if (family == Family.BERT && shape(types).get(0) > 1) {
       read(types, 0, rows, rows.length);

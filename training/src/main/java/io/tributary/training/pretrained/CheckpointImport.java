@@ -40,7 +40,7 @@ public record CheckpointImport(Path from, String name, String revision) {
     }
     try (Checkpoint checkpoint = open()) {
       HeadRules.Kind head = options.head();
-      if (!checkpoint.isPlain() || options.pooling() == HeadRules.Pooling.FAMILY) {
+      if (!checkpoint.described().isPlain() || options.pooling() == HeadRules.Pooling.FAMILY) {
         return true;
       } else if (head == null
           && revision == null
@@ -50,7 +50,7 @@ public record CheckpointImport(Path from, String name, String revision) {
       } else if (head == null || head == HeadRules.Kind.CLASSIFICATION) {
         return options.classes() == null
             && options.pooling() == null
-            && checkpoint.heads().trained().isPresent();
+            && checkpoint.described().heads().trained().isPresent();
       }
       return !head.languageModel();
     }
@@ -68,7 +68,7 @@ public record CheckpointImport(Path from, String name, String revision) {
       TransformerConfig model =
           base.model()
               .edit()
-              .contextLength(options.contextOf(base.model().contextLength()))
+              .contextLength(ImportChoices.contextOf(options, base.model().contextLength()))
               .build();
       NewModelDirectory.write(
           out,
@@ -95,9 +95,11 @@ public record CheckpointImport(Path from, String name, String revision) {
               + " but this model pools as its family does: leave it out");
     }
     try (Checkpoint checkpoint = open()) {
-      Optional<TaskHead> own = checkpoint.heads().trained();
+      Optional<TaskHead> own = checkpoint.described().heads().trained();
       HeadRules.Kind language =
-          checkpoint.family().encoder() ? HeadRules.Kind.MASKED_LM : HeadRules.Kind.CAUSAL_LM;
+          Families.isEncoder(checkpoint.family())
+              ? HeadRules.Kind.MASKED_LM
+              : HeadRules.Kind.CAUSAL_LM;
       HeadRules.Kind kind =
           options.head() != null ? options.head() : own.map(TaskHead::kind).orElse(language);
       return BaseImport.of(from, name, revision, newClasses(kind, options.classes(), own), kind);
@@ -116,7 +118,7 @@ public record CheckpointImport(Path from, String name, String revision) {
     }
     Checks.required("--classes", count, "a new head " + kind);
     Checks.range("--classes", count, 2, HeadRules.MAX_CLASSES);
-    return IntStream.range(0, count).mapToObj(ClassNames::placeholder).toList();
+    return IntStream.range(0, count).mapToObj(StatedClasses::placeholder).toList();
   }
 
   /**

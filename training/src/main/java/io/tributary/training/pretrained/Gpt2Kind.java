@@ -7,14 +7,13 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.Gpt2Tensors;
 import io.tributary.training.mapping.TensorMapping;
-import io.tributary.training.pretrained.PretrainedImport.Kind;
 import java.util.Map;
 
 /**
  * GPT-2 (Radford et al., 2019), which our default decoder is: its matrices are stored (in, out),
  * and its queries, keys and values are one already.
  */
-final class Gpt2Kind implements Kind {
+final class Gpt2Kind implements ModelKind {
   private static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
       Map.of(
           "gelu_new", FeedForwardRules.Kind.GELU,
@@ -42,7 +41,7 @@ final class Gpt2Kind implements Kind {
     int width = config.size("n_embd");
     int positions = config.size("n_positions");
     // The sizes are checked when it is built: with a base, they have other bounds.
-    return new TransformerConfig(2, 1, 1, 1, 1, options.contextOf(positions))
+    return new TransformerConfig(2, 1, 1, 1, 1, ImportChoices.contextOf(options, positions))
         .edit()
         .vocabularySize(config.size("vocab_size"))
         .width(width)
@@ -56,7 +55,8 @@ final class Gpt2Kind implements Kind {
                 config.number("layer_norm_epsilon", 1e-5)))
         .feedForward(
             FeedForwardRules.of(config.choice("activation_function", "gelu_new", ACTIVATIONS)))
-        .head(options.headOr(HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)));
+        .head(
+            ImportChoices.headOr(options, HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)));
   }
 
   @Override

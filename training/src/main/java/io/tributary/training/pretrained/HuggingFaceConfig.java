@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
+import java.lang.reflect.Constructor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -215,6 +216,20 @@ final class HuggingFaceConfig {
                 : " is " + Malformed.shown(value.isValueNode() ? value.asText() : value.toString()))
             + ": "
             + why,
-        new RefusedKey(Malformed.shown(key)));
+        refusedKey(Malformed.shown(key)));
+  }
+
+  /**
+   * Released programs may look for this cause, but a public constructor would join the API for
+   * ever.
+   */
+  private static RefusedKey refusedKey(String key) {
+    try {
+      Constructor<RefusedKey> constructor = RefusedKey.class.getDeclaredConstructor(String.class);
+      constructor.setAccessible(true);
+      return constructor.newInstance(key);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("RefusedKey has no constructor that takes a key", e);
+    }
   }
 }

@@ -25,32 +25,4 @@ public record ImportOptions(
 
   /** Whatever the weights are. */
   public static final ImportOptions DEFAULTS = new ImportOptions(null, null, null, null, false, 42);
-
-  /** The head asked for, or the one given. */
-  HeadRules headOr(HeadRules languageModel) {
-    HeadRules.Kind kind = head == null ? languageModel.kind() : head;
-    if (kind == HeadRules.Kind.CLASSIFICATION) {
-      return new HeadRules(kind, null, pooling, classes, null);
-    }
-    return kind == languageModel.kind() && classes == null && pooling == null
-        ? languageModel
-        : new HeadRules(kind, languageModel.tied(), pooling, classes, null);
-  }
-
-  /**
-   * The context asked for, or as much of the trained one as is usual.
-   *
-   * @param positions that the model was trained for
-   */
-  int contextOf(int positions) {
-    if (contextLength != null && contextLength > positions) {
-      throw new IllegalArgumentException(
-          "the context length is "
-              + contextLength
-              + " but the model has "
-              + positions
-              + " positions: ask for fewer");
-    }
-    return contextLength == null ? Math.min(positions, DEFAULT_CONTEXT_LENGTH) : contextLength;
-  }
 }

@@ -9,7 +9,6 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.LlamaTensors;
 import io.tributary.training.mapping.TensorMapping;
-import io.tributary.training.pretrained.PretrainedImport.Kind;
 import java.util.Map;
 
 /**
@@ -17,7 +16,7 @@ import java.util.Map;
  * values shared by groups of heads, SwiGLU, no biases. Qwen2 has biases on queries, keys and
  * values, and Qwen3 a norm on queries and keys. {@link LlamaTensors} says which tensor goes where.
  */
-final class LlamaKind implements Kind {
+final class LlamaKind implements ModelKind {
   private final HuggingFaceConfig config;
   private final boolean tied;
   private final RotaryKeys rotary;
@@ -33,7 +32,7 @@ final class LlamaKind implements Kind {
     if (!config.flag("token_classification_bias", true)) {
       throw config.refused("token_classification_bias", "a tagger without a bias is not supported");
     }
-    Checkpoint.Family family = Checkpoint.family(config);
+    Checkpoint.Family family = Families.of(config);
     requireFullAttention(config, family);
     this.rotary = RotaryKeys.of(config);
     int width = config.size("hidden_size");
@@ -76,7 +75,7 @@ final class LlamaKind implements Kind {
     int positions = config.size("max_position_embeddings");
     int heads = config.size("num_attention_heads");
     // The sizes are checked when it is built: with a base, they have other bounds.
-    return new TransformerConfig(2, 1, 1, 1, 1, options.contextOf(positions))
+    return new TransformerConfig(2, 1, 1, 1, 1, ImportChoices.contextOf(options, positions))
         .edit()
         .vocabularySize(config.size("vocab_size"))
         .width(config.size("hidden_size"))
@@ -91,7 +90,8 @@ final class LlamaKind implements Kind {
                 NormRules.Place.BEFORE,
                 config.number("rms_norm_eps", 1e-6)))
         .feedForward(FeedForwardRules.of(FeedForwardRules.Kind.SWIGLU))
-        .head(options.headOr(HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)))
+        .head(
+            ImportChoices.headOr(options, HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)))
         .biases(false);
   }
 

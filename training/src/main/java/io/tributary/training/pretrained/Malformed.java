@@ -3,6 +3,7 @@ package io.tributary.training.pretrained;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Path;
+import java.util.function.Supplier;
 
 /** The one way in which this package refuses a file: its name, what is wrong, what to do. */
 final class Malformed {
@@ -29,5 +30,15 @@ final class Malformed {
   /** A name from a file as a message may show it: short and printable. */
   static String shown(String name) {
     return OneLine.of(name, MAX_NAME);
+  }
+
+  /** Blames a value that is out of bounds on the file that states it. */
+  static <T> T checked(Path described, Supplier<T> reading) {
+    try {
+      return reading.get();
+    } catch (IllegalArgumentException e) {
+      throw new UserErrorException(
+          UserErrorException.Kind.USAGE, described + ": " + e.getMessage(), e);
+    }
   }
 }

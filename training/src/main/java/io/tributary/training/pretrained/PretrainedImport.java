@@ -6,10 +6,8 @@ import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
-import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
@@ -21,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /**
  * Brings pretrained models in: an ONNX file of BERT's kind (all-MiniLM-L6-v2), a jar that holds
@@ -99,7 +96,7 @@ public final class PretrainedImport {
     HuggingFaceConfig config = HuggingFaceConfig.read(from.resolve("config.json"));
     SourceFiles files = SourceFiles.in(from);
     try (TensorFile file = files.tensors()) {
-      Kind kind = kind(config, file);
+      ModelKind kind = CheckpointModel.kind(config, file);
       if (!kind.variant().equals(BaseVariant.PLAIN)) {
         throw config.refused(
             kind.variant().headWidth() == null ? "model_type" : "head_dim",
@@ -123,32 +120,15 @@ public final class PretrainedImport {
           head.kind() == HeadRules.Kind.CAUSAL_LM
               && !model.config().tokenizer().equals(TextModelConfig.BYTES);
       return model.with(
-          classifier.isPresent() ? ClassNames.stated(config, head.classes()).orElse(null) : null,
+          classifier.isPresent() ? StatedClasses.stated(config, head.classes()).orElse(null) : null,
           generates ? TokenizerSettings.keptOf(files) : Map.of());
     }
-  }
-
-  static Kind kind(HuggingFaceConfig config, TensorFile file) {
-    Checkpoint.Family family = Checkpoint.family(config);
-    if (family.likeLlama() && family.prefixIn(file).isEmpty()) {
-      List.copyOf(file.tensors().keySet()).forEach(name -> file.rename(name, family.inClass(name)));
-    }
-    TiedHead.settle(config, file, family);
-    if (config.flag("is_causal", !family.encoder()) == family.encoder()) {
-      throw config.refused("is_causal", "encoders see both ways here, and decoders only back");
-    }
-    return checked(
-        config.path(),
-        () ->
-            family.encoder()
-                ? BertKind.of(config, file, family)
-                : family.likeLlama() ? new LlamaKind(config) : new Gpt2Kind(config, file));
   }
 
   private static PretrainedModel assemble(
       Path described,
       TensorFile file,
-      Kind kind,
+      ModelKind kind,
       Path tokenizerFile,
       byte[] tokenizerContent,
       String name,
@@ -199,20 +179,11 @@ public final class PretrainedImport {
   }
 
   private static TransformerConfig configuration(
-      Path described, Kind kind, String digest, ImportOptions options) {
+      Path described, ModelKind kind, String digest, ImportOptions options) {
     TuningRules tuning =
         options.freezeEmbeddings() ? TuningRules.frozenEmbeddings() : TuningRules.FULL;
-    return checked(described, () -> kind.parts(options).tuning(tuning).tokenizer(digest).build());
-  }
-
-  /** Blames a value that is out of bounds on the file that states it. */
-  static <T> T checked(Path described, Supplier<T> reading) {
-    try {
-      return reading.get();
-    } catch (IllegalArgumentException e) {
-      throw new UserErrorException(
-          UserErrorException.Kind.USAGE, described + ": " + e.getMessage(), e);
-    }
+    return Malformed.checked(
+        described, () -> kind.parts(options).tuning(tuning).tokenizer(digest).build());
   }
 
   private static byte[] bytes(Path tokenizer) {
@@ -221,27 +192,5 @@ public final class PretrainedImport {
     } catch (IOException e) {
       throw Malformed.file(tokenizer, "cannot be read (" + e.getMessage() + ")", e);
     }
-  }
-
-  /**
-   * How the models of one family become ours: which parts they have, and which tensor goes where.
-   */
-  interface Kind {
-    /**
-     * The parts.
-     *
-     * @throws io.tributary.common.config.UserErrorException naming the first part that we do not
-     *     have
-     * @throws IllegalArgumentException when what was asked for does not fit
-     */
-    TransformerBuilder parts(ImportOptions options);
-
-    /** What only a base model can have. */
-    default BaseVariant variant() {
-      return BaseVariant.PLAIN;
-    }
-
-    /** Tells the place of every tensor of the file. */
-    void fill(TensorMapping to, TransformerConfig config);
   }
 }

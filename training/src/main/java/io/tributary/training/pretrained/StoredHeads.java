@@ -44,7 +44,7 @@ final class StoredHeads {
           "problem_type",
           "such a head with several outputs is not supported: state data.classes for a new one");
     }
-    return TaskHead.chosen(kind, wanted, trained(), family.encoder());
+    return TaskHead.chosen(kind, wanted, trained(), Families.isEncoder(family));
   }
 
   /** Whether it has that very head. */
@@ -55,11 +55,11 @@ final class StoredHeads {
   }
 
   boolean hasPooler() {
-    return family.encoder() && has(pooler() + ".weight");
+    return Families.isEncoder(family) && has(pooler() + ".weight");
   }
 
   private boolean hasMaskedHead() {
-    return family.encoder() && has(names.masked().transform() + ".weight");
+    return Families.isEncoder(family) && has(names.masked().transform() + ".weight");
   }
 
   /** An encoder's head for masked tokens; without a trained one, the token embedding alone. */
@@ -74,7 +74,7 @@ final class StoredHeads {
       to.linearIfThere(pooler(), ModelTensors.POOLER);
       to.linearIfThere(
           model.head().perToken() ? names.tagger() : names.classifier(), ModelTensors.CLASSIFIER);
-    } else if (family.encoder() && model.base().classifier()) {
+    } else if (Families.isEncoder(family) && model.base().classifier()) {
       describeMasked(model.head().tied(), to);
     }
   }
@@ -101,7 +101,7 @@ final class StoredHeads {
   }
 
   private String pooler() {
-    return !family.encoder() || has(names.pooler() + ".weight")
+    return !Families.isEncoder(family) || has(names.pooler() + ".weight")
         ? names.pooler()
         : family.inClass(names.pooler());
   }

@@ -75,7 +75,7 @@ record TaskHead(HeadRules.Kind kind, List<String> classes) {
               default -> null; // several numbers
             };
     return Optional.ofNullable(kind)
-        .map(known -> new TaskHead(known, ClassNames.of(config, Math.toIntExact(logits))));
+        .map(known -> new TaskHead(known, StatedClasses.of(config, Math.toIntExact(logits))));
   }
 
   static boolean isOf(HuggingFaceConfig config, String classEnding) {
@@ -89,5 +89,17 @@ record TaskHead(HeadRules.Kind kind, List<String> classes) {
   /** Of a head that is no language model's. */
   int logits() {
     return classes == null ? 1 : classes.size();
+  }
+
+  static BaseSource.Head forJob(
+      HuggingFaceConfig config, HeadRules.Kind kind, List<String> wanted) {
+    Optional<TaskHead> own = stated(config);
+    TaskHead head = chosen(kind, wanted, own, false);
+    return new BaseSource.Head(
+        head.kind().languageModel()
+            ? HeadRules.languageModel(head.kind(), false)
+            : HeadRules.ofFamily(head.kind(), head.logits()),
+        head.classes(),
+        own.equals(Optional.of(head)));
   }
 }

@@ -15,12 +15,15 @@ final class TiedHead {
   static void settle(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
     boolean gpt2 = family == Checkpoint.Family.GPT2;
     String head = HeadNames.of(family).vocabulary() + ".weight";
-    if (!config.flag(KEY, gpt2 || family.encoder()) || !file.tensors().containsKey(head)) {
+    if (!config.flag(KEY, gpt2 || Families.isEncoder(family))
+        || !file.tensors().containsKey(head)) {
       return;
     }
     String embedding =
-        family.prefixIn(file)
-            + (family.encoder() ? "embeddings.word_embeddings" : gpt2 ? "wte" : "embed_tokens")
+        Families.prefixIn(family, file)
+            + (Families.isEncoder(family)
+                ? "embeddings.word_embeddings"
+                : gpt2 ? "wte" : "embed_tokens")
             + ".weight";
     if (!file.tensors().containsKey(embedding)) {
       file.rename(head, embedding);

@@ -6,7 +6,6 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.mapping.Placement;
 import io.tributary.training.mapping.TensorMapping;
-import io.tributary.training.pretrained.PretrainedImport.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -36,12 +35,12 @@ final class WeightAssembly implements TensorMapping {
   }
 
   /** Checks that a kind finds all it reads in a file. */
-  static void rehearse(Kind kind, TensorFile source, TransformerConfig config) {
+  static void rehearse(ModelKind kind, TensorFile source, TransformerConfig config) {
     kind.fill(new WeightAssembly(source, config.layout(), null), config);
   }
 
   /** Reads all that a kind reads of a file. */
-  static WeightAssembly of(Kind kind, TensorFile source, TransformerConfig config) {
+  static WeightAssembly of(ModelKind kind, TensorFile source, TransformerConfig config) {
     Layout layout = config.layout();
     WeightAssembly assembly =
         new WeightAssembly(source, layout, new float[layout.parameterCount()]);

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What the live page shows of a history that has only the newest rounds. */
-class JobSheetTest {
+class LiveSheetTest {
   private static final JobSpec JOB =
       JobSpec.fromYaml(
           "{name: t, rounds: 300, keep: best, round: {cohort: 2}, local: {learning-rate: 1, steps:"
@@ -45,18 +45,18 @@ class JobSheetTest {
         null);
   }
 
-  private static JobSheet sheet() {
+  private static LiveSheet sheet() {
     Ledger ledger = new MemoryLedger();
     ByteString key = ByteString.copyFrom(new byte[32]);
     assertThat(
             ledger.addJob(
                 new JobRow("t.0badcafe", "t", JOB, JobState.QUEUED, "", key, Instant.EPOCH)))
         .isTrue();
-    return new JobSheet(ledger, "t", null);
+    return new LiveSheet(ledger, "t", null);
   }
 
   private static List<Sheet.Section> live(
-      JobSheet sheet, String state, String model, List<RoundRecord> history) {
+      LiveSheet sheet, String state, String model, List<RoundRecord> history) {
     JobView view = new JobView("t", "t.0badcafe", state, null, 300, 300, model, null, "");
     JobStatus status =
         new JobStatus(
@@ -73,7 +73,7 @@ class JobSheetTest {
 
   @Test
   void chartsHaveEachRoundOfTheHistoryOnceHoweverItHasMoved() {
-    JobSheet sheet = sheet();
+    LiveSheet sheet = sheet();
     for (int[] window : new int[][] {{0, 0}, {0, 1}, {0, 4}, {1, 5}, {4, 8}, {20, 24}, {20, 22}}) {
       List<Integer> rounds = IntStream.range(window[0], window[1]).boxed().toList();
       List<RoundRecord> history = rounds.stream().map(round -> round(round, round)).toList();

@@ -1,0 +1,37 @@
+package io.tributary.coordinator;
+
+import io.tributary.common.analysis.report.AnalysisReport;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.Json;
+import java.nio.file.Path;
+
+/** Reads the result of a completed analysis from its model directory. */
+final class JobResults {
+  private JobResults() {}
+
+  static JobResult of(JobView job) {
+    if (!job.state().equals("completed")) {
+      throw UserErrorException.refused(
+          "job " + job.job() + " is " + job.state() + ": only a completed analysis has a result");
+    }
+    AnalysisReport report = report(Path.of(job.modelDirectory()), job.modelDigest());
+    return new JobResult(Json.fields(report.result()), report.text());
+  }
+
+  /** Refuses a directory that holds anything but the result of this digest. */
+  static AnalysisReport report(Path models, String digest) {
+    if (!new ModelDirectory(models).describes(digest)) {
+      throw UserErrorException.failed(
+          models
+              + " lacks the result "
+              + digest
+              + ": restore it from a backup, or from finished/ in a site's home");
+    }
+    return AnalysisReport.in(models)
+        .orElseThrow(
+            () ->
+                UserErrorException.refused(
+                    "the job is no analysis: `tributary job show` has its scores"));
+  }
+}

@@ -1,0 +1,134 @@
+package io.tributary.training.pretrained;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.BaseVariant;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.TransformerBuilder;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.training.pretrained.Checkpoint.Family;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * The model that a checkpoint's configuration and tensor names describe. It reads no weights, so it
+ * also serves a {@link BaseOutline}.
+ */
+final class CheckpointModel {
+
+  /** Until a job chooses. Not full: the weights of a large model fit no flat vector. */
+  private static final TuningRules UNTUNED = TuningRules.lora(8, 16, "attention.input");
+
+  private final HuggingFaceConfig config;
+  private final TensorFile tensors;
+  private final Supplier<String> tokenizerDigest;
+  private final Family family;
+  private final StoredHeads heads;
+  private final ModelKind kind;
+
+  CheckpointModel(HuggingFaceConfig config, TensorFile tensors, Supplier<String> tokenizerDigest) {
+    this.config = config;
+    this.tensors = tensors;
+    this.tokenizerDigest = tokenizerDigest;
+    this.family = Families.of(config);
+    this.heads = new StoredHeads(config, tensors, family);
+    this.kind = kind(config, tensors);
+  }
+
+  static ModelKind kind(HuggingFaceConfig config, TensorFile file) {
+    Family family = Families.of(config);
+    if (Families.isLikeLlama(family) && Families.prefixIn(family, file).isEmpty()) {
+      List.copyOf(file.tensors().keySet()).forEach(name -> file.rename(name, family.inClass(name)));
+    }
+    TiedHead.settle(config, file, family);
+    if (config.flag("is_causal", !Families.isEncoder(family)) == Families.isEncoder(family)) {
+      throw config.refused("is_causal", "encoders see both ways here, and decoders only back");
+    }
+    return Malformed.checked(
+        config.path(),
+        () ->
+            Families.isEncoder(family)
+                ? BertKind.of(config, file, family)
+                : Families.isLikeLlama(family)
+                    ? new LlamaKind(config)
+                    : new Gpt2Kind(config, file));
+  }
+
+  StoredHeads heads() {
+    return heads;
+  }
+
+  /** Whether a model without a base can have its blocks. */
+  boolean isPlain() {
+    return kind.variant().equals(BaseVariant.PLAIN);
+  }
+
+  /** Its family. */
+  Family family() {
+    return family;
+  }
+
+  /** Most tokens that it reads at once. */
+  int positions() {
+    return Math.min(
+        TransformerConfig.MAX_SIZE,
+        config.size(family == Family.GPT2 ? "n_positions" : "max_position_embeddings")
+            - kind.variant().firstPosition());
+  }
+
+  /** The model with a head and all its positions, over the file that {@code packed} names. */
+  TransformerConfig model(BaseModel packed, TaskHead head) {
+    BaseModel base = Kinds.with(packed, "variant", isPlain() ? null : kind.variant());
+    base = Kinds.with(base, "pooler", heads.hasPooler());
+    base = Kinds.with(base, "classifier", heads.holds(head));
+    TransformerConfig model = model(base, head.kind(), head.logits());
+    UnknownKeys.refuse(config);
+    return model;
+  }
+
+  private TransformerConfig model(BaseModel base, HeadRules.Kind head, Integer logits) {
+    if (head.languageModel() && Families.isEncoder(family) != (head == HeadRules.Kind.MASKED_LM)) {
+      throw UserErrorException.usage(
+          "%s is %s, which has no head %s: choose another model"
+              .formatted(base, Families.isEncoder(family) ? "an encoder" : "a decoder", head));
+    }
+    return Malformed.checked(
+        config.path(),
+        () -> {
+          TransformerBuilder model =
+              kind.parts(new ImportOptions(null, null, null, positions(), false, 0));
+          if (head != HeadRules.Kind.CAUSAL_LM) {
+            model.head(head.languageModel() ? heads.masked() : HeadRules.ofFamily(head, logits));
+          }
+          return model.base(base).tuning(UNTUNED).tokenizer(tokenizerDigest.get()).build();
+        });
+  }
+
+  /** The same for a job's model, which may differ from it in tuning and a shorter context only. */
+  TransformerConfig whole(TransformerConfig tuned) {
+    TransformerConfig whole = model(tuned.base(), tuned.head().kind(), tuned.head().classes());
+    if (!tuned.variant().equals(kind.variant())
+        || tuned.contextLength() > whole.contextLength()
+        || !tuned
+            .edit()
+            .contextLength(whole.contextLength())
+            .tuning(whole.tuning())
+            .head(tuned.head().layer())
+            .build()
+            .equals(whole)) {
+      throw UserErrorException.usage(
+          "the sizes or parts under model are not those of the base model %s, which has %d positions: let model.from fill them in"
+              .formatted(tuned.base(), whole.contextLength()));
+    }
+    return whole;
+  }
+
+  PartList list(TransformerConfig whole) {
+    PartList list = new PartList(whole, tensors);
+    kind.fill(list, whole);
+    heads.describe(whole, list);
+    return list;
+  }
+}

@@ -1,0 +1,36 @@
+package io.tributary.training.pretrained;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/** Reads the names of a classifier's classes from {@code id2label} of a {@code config.json}. */
+final class StatedClasses {
+  private StatedClasses() {}
+
+  /** The names in the order of the logits, with transformers' placeholder for a missing one. */
+  static List<String> of(HuggingFaceConfig config, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(id -> config.group("id2label").text(Integer.toString(id), placeholder(id)))
+        .toList();
+  }
+
+  /** The same, unless all are placeholders. Names that do not fit the head are refused. */
+  static Optional<List<String>> stated(HuggingFaceConfig config, int count) {
+    List<String> names = of(config, count);
+    if (IntStream.range(0, count).allMatch(id -> names.get(id).equals(placeholder(id)))) {
+      return Optional.empty();
+    }
+    if (Set.copyOf(names).size() != count
+        || !ClassNames.keys(names, count).get("id2label").equals(config.group("id2label").node())) {
+      throw config.refused(
+          "id2label", "the head needs a name of its own for each id from 0 to " + (count - 1));
+    }
+    return Optional.of(names);
+  }
+
+  static String placeholder(int id) {
+    return "LABEL_" + id;
+  }
+}
