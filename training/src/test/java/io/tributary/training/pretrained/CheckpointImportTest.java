@@ -152,9 +152,11 @@ class CheckpointImportTest {
             .from();
     try (Checkpoint checkpoint = new Checkpoint(SourceFiles.in(llama3b))) {
       TransformerConfig model =
-          checkpoint.model(
-              new BaseModel("m", null, "0".repeat(64), 7L << 30, false, false),
-              new TaskHead(HeadRules.Kind.CAUSAL_LM, null));
+          checkpoint
+              .described()
+              .model(
+                  new BaseModel("m", null, "0".repeat(64), 7L << 30, false, false),
+                  new TaskHead(HeadRules.Kind.CAUSAL_LM, null));
       JobSpec job =
           UnresolvedJob.of(
                   "{name: a, rounds: 1, model: {from: m}}".getBytes(StandardCharsets.UTF_8), "job")
