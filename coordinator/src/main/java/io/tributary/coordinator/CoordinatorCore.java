@@ -11,6 +11,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
+import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.RemoteSum;
 import io.tributary.coordinator.job.TestData;

@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ActiveJobs.Job;
+import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.JobRow;

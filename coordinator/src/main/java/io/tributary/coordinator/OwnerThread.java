@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The one thread that owns a job's state, and its queue. What waits in it is bounded by those who
- * fill it: a few messages per connection ({@link ReadingBudget}), one timer and one piece of disk
+ * fill it: a few messages per connection ({@code ReadingBudget}), one timer and one piece of disk
  * work per task.
  */
 final class OwnerThread implements Executor, Timer, AutoCloseable {

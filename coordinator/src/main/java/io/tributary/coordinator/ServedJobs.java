@@ -14,6 +14,8 @@ import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.ActiveJobs.Job;
+import io.tributary.coordinator.internal.sites.BaseSender;
+import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;

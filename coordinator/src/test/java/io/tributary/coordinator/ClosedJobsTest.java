@@ -18,6 +18,7 @@ import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.common.wire.v1.TaskOutcome;
+import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.MemoryLedger;

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
@@ -16,14 +16,14 @@ import java.util.stream.Stream;
  *
  * @param capabilities as in {@link Caller}
  */
-record SiteVersion(List<String> capabilities) {
+public record SiteVersion(List<String> capabilities) {
   /** Whether it is the release b11c14c. */
-  boolean isFirstRelease() {
+  public boolean isFirstRelease() {
     return capabilities.contains(Caller.ONLY_TASK_JOBS);
   }
 
   /** Why the site is left out of a job. */
-  Optional<String> objection(JobSpec job) {
+  public Optional<String> objection(JobSpec job) {
     Optional<String> lacking =
         isFirstRelease()
             ? TaskJobs.unknownToOldSite(job)
@@ -62,7 +62,7 @@ record SiteVersion(List<String> capabilities) {
   }
 
   /** The stored bytes, whose digest the log names, wherever the site can read them. */
-  ByteString spelling(JobRow job) {
+  public ByteString spelling(JobRow job) {
     if (capabilities.contains(Caller.TASK_JOBS)) {
       return job.jobJson();
     }

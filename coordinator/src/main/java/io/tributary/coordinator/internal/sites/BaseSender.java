@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
@@ -13,6 +13,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.BaseOffer;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.store.HomeBases;
 import java.io.IOException;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Sends base models to the sites that lack them. A file is read only when a site asks for it, so
  * never in a round of sites that have it. Confined to the owner's thread.
  */
-final class BaseSender {
+public final class BaseSender {
   private static final Logger LOG = LoggerFactory.getLogger(BaseSender.class);
   private static final int MAX_MANIFESTS = 8;
 
@@ -41,7 +42,8 @@ final class BaseSender {
   /** Who waits while a file is hashed, and for which task. */
   private final Map<BaseModel, Map<SiteName, TaskId>> waiting = new HashMap<>();
 
-  BaseSender(Path home, WireLimits limits, CoordinatorCore.Ports ports, ConnectedSites sites) {
+  public BaseSender(
+      Path home, WireLimits limits, CoordinatorCore.Ports ports, ConnectedSites sites) {
     this.bases = new HomeBases(home);
     this.limits = limits.forBases();
     this.ports = ports;
@@ -49,7 +51,7 @@ final class BaseSender {
   }
 
   /** Answers a site that has this task open. */
-  void asked(SiteName site, TaskId task, BaseModel base, ByteString lacking) {
+  public void asked(SiteName site, TaskId task, BaseModel base, ByteString lacking) {
     Manifest manifest = manifests.get(base);
     if (manifest != null && !lacking.isEmpty()) {
       sites.sendChunks(

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.sites;
 
 import io.tributary.common.wire.WireConnection;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import java.util.Set;
  * <p>What can wait beyond the bounds is what each connection had read already when it was told to
  * stop: one batch, which is handed over in one go.
  */
-final class ReadingBudget {
+public final class ReadingBudget {
   /** Messages and chunks of one connection that may wait. */
   static final int MAX_WAITING = 8;
 
@@ -29,17 +29,17 @@ final class ReadingBudget {
   private long waitingBytes; // guarded by this
 
   /** What one connection has handed over and is not worked off yet. */
-  final class Share {
+  public final class Share {
     private final WireConnection connection;
     private int waiting; // guarded by this
     private boolean held; // guarded by this: the budget says when to read on
 
-    Share(WireConnection connection) {
+    public Share(WireConnection connection) {
       this.connection = connection;
     }
 
     /** One more item waits; on the connection's event loop. */
-    void enter(long bytes) {
+    public void enter(long bytes) {
       boolean pause;
       synchronized (this) {
         waiting++;
@@ -56,7 +56,7 @@ final class ReadingBudget {
     }
 
     /** An item was worked off; on any thread. */
-    void leave(long bytes) {
+    public void leave(long bytes) {
       boolean resume;
       synchronized (this) {
         waiting--;

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.tls.SiteName;
@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
  * lost its network comes back before its old connection has timed out. A second agent with the
  * site's certificate is told from it by its home: it gets the place only when the first does not
  * answer ({@link #makeRoom}), for two that replace each other would never get anything done. Runs
- * reach the sites through their {@link ActiveJobs.Job}. Confined to the owner's thread.
+ * reach the sites through their {@code ActiveJobs.Job}. Confined to the owner's thread.
  */
-final class ConnectedSites {
+public final class ConnectedSites {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectedSites.class);
 
   /** Longest wait for a sign of life from a site whose place another home asks for. */
@@ -89,7 +89,7 @@ final class ConnectedSites {
   private final EjectedSites ejected;
   private boolean closing;
 
-  ConnectedSites(EjectedSites ejected) {
+  public ConnectedSites(EjectedSites ejected) {
     this.ejected = ejected;
   }
 
@@ -100,7 +100,7 @@ final class ConnectedSites {
    *     when the one that has it does not answer; else, and for every further one that comes
    *     meanwhile, fails with a {@link ProtocolException}
    */
-  CompletableFuture<Void> makeRoom(Caller caller, Timer timer) {
+  public CompletableFuture<Void> makeRoom(Caller caller, Timer timer) {
     Optional<ProtocolException> objection = objection(caller.site(), caller.homeId());
     if (objection.isEmpty()) {
       return CompletableFuture.completedFuture(null);
@@ -169,7 +169,7 @@ final class ConnectedSites {
    * @param homeId see {@link Caller#homeId}
    * @return whether it replaces another one of the site
    */
-  boolean opened(SiteName site, ByteString homeId, WireConnection connection) {
+  public boolean opened(SiteName site, ByteString homeId, WireConnection connection) {
     if (closing) {
       connection.close(
           refusal(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "the coordinator is stopping"));
@@ -201,7 +201,7 @@ final class ConnectedSites {
    *
    * @return whether the site is disconnected by that
    */
-  boolean closed(SiteName site, WireConnection connection) {
+  public boolean closed(SiteName site, WireConnection connection) {
     Link link = open.remove(connection);
     if (link != null) {
       count(link);
@@ -210,28 +210,28 @@ final class ConnectedSites {
   }
 
   /** From now on a site that connects is told that the coordinator is stopping. */
-  void admitNoMore() {
+  public void admitNoMore() {
     closing = true;
   }
 
   /** Whether the coordinator is stopping. */
-  boolean admitsNoMore() {
+  public boolean admitsNoMore() {
     return closing;
   }
 
   /** Whether the connection is the one that speaks for its site. */
-  boolean isCurrent(SiteName site, WireConnection connection) {
+  public boolean isCurrent(SiteName site, WireConnection connection) {
     Link link = links.get(site);
     return link != null && link.connection == connection;
   }
 
   /** How long ago a connected site's last frame came. */
-  long silentMillis(SiteName site) {
+  public long silentMillis(SiteName site) {
     return links.get(site).connection.silentMillis();
   }
 
   /** Where a site is connected from, if it is. */
-  Optional<String> addressOf(SiteName site) {
+  public Optional<String> addressOf(SiteName site) {
     return Optional.ofNullable(links.get(site)).map(Link::address);
   }
 
@@ -239,23 +239,23 @@ final class ConnectedSites {
    * Closes an ejected site's connection and gives its place up at once: nothing is sent to it any
    * more.
    */
-  void expel(SiteName site) {
+  public void expel(SiteName site) {
     refuse(site, RefusalCode.REFUSAL_CODE_EJECTED, EJECTED);
     links.remove(site);
   }
 
   /** The names of the sites that are connected, in a set of their own. */
-  SortedSet<SiteName> names() {
+  public SortedSet<SiteName> names() {
     return new TreeSet<>(links.keySet());
   }
 
   /** Bytes that have come on the connections of now: while it moves, a site is there. */
-  long bytesReceived() {
+  public long bytesReceived() {
     return links.values().stream().mapToLong(link -> link.connection.bytesReceived()).sum();
   }
 
   /** Sends a message; returns false if the site is not connected. */
-  boolean send(SiteName site, Envelope message) {
+  public boolean send(SiteName site, Envelope message) {
     Link link = links.get(site);
     if (link == null || !link.connection.isOpen()) {
       return false;
@@ -265,7 +265,8 @@ final class ConnectedSites {
   }
 
   /** Sends chunks of a job's model, in place of any that are still being sent to the site. */
-  void sendModel(String runId, SiteName site, TaskId task, ModelReference model, ChunkSet lacking) {
+  public void sendModel(
+      String runId, SiteName site, TaskId task, ModelReference model, ChunkSet lacking) {
     sendChunks(runId, site, task, ChunkSource.ofFile(model.offered(), model.manifest()), lacking);
   }
 
@@ -291,7 +292,7 @@ final class ConnectedSites {
   }
 
   /** Stops sending a job's model to the site; another job's is sent on. */
-  void stopModel(String runId, SiteName site) {
+  public void stopModel(String runId, SiteName site) {
     Link link = links.get(site);
     if (link != null && link.transferRunId.equals(runId)) {
       boolean unusedCancelled = link.transfer.cancel(false);
@@ -299,7 +300,7 @@ final class ConnectedSites {
   }
 
   /** Closes the site's connection because it broke the protocol. */
-  void refuse(SiteName site, RefusalCode code, String reason) {
+  public void refuse(SiteName site, RefusalCode code, String reason) {
     Link link = links.get(site);
     if (link != null) {
       link.connection.close(refusal(code, reason));
@@ -307,7 +308,7 @@ final class ConnectedSites {
   }
 
   /** Closes the site's connection through no fault of its own: it comes back. */
-  void disconnect(SiteName site, String reason) {
+  public void disconnect(SiteName site, String reason) {
     Link link = links.get(site);
     if (link != null) {
       link.connection.close(reason);
@@ -315,13 +316,13 @@ final class ConnectedSites {
   }
 
   /** Bytes of chunks that a site's connection has carried so far; 0 if it is not connected. */
-  long movedBytes(SiteName site) {
+  public long movedBytes(SiteName site) {
     Link link = links.get(site);
     return link == null ? 0 : link.connection.chunkBytesMoved();
   }
 
   /** From now on a site's bytes are counted for this job, until another job's turn comes. */
-  void countFor(String runId, SiteName site) {
+  public void countFor(String runId, SiteName site) {
     Link link = links.get(site);
     if (link == null || link.payingRunId.equals(runId)) {
       return;
@@ -348,17 +349,17 @@ final class ConnectedSites {
   }
 
   /** Bytes received so far from sites while they worked for a job. */
-  long bytesUp(String runId) {
+  public long bytesUp(String runId) {
     return account(runId).bytesUp;
   }
 
   /** Bytes sent so far to sites while they worked for a job. */
-  long bytesDown(String runId) {
+  public long bytesDown(String runId) {
     return account(runId).bytesDown;
   }
 
   /** Forgets what was counted for a job. */
-  void forget(String runId) {
+  public void forget(String runId) {
     accounts.remove(runId);
   }
 

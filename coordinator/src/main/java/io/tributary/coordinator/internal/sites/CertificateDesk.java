@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
 import io.tributary.certs.SigningRequest;
@@ -16,6 +16,7 @@ import io.tributary.common.wire.WireServer;
 import io.tributary.common.wire.v1.CertificateAnswer;
 import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.coordinator.CoordinatorServer;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
@@ -42,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * of expiries. Signing has a thread of its own, so that it holds up neither a round nor a
  * revocation.
  */
-final class CertificateDesk implements Registrar, AutoCloseable {
+public final class CertificateDesk implements Registrar, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateDesk.class);
 
   /** How often the register is asked for new revocations. */
@@ -71,7 +72,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
    * @param own certificates of whose expiry the operator is warned
    * @throws UserErrorException when it is not known who is revoked
    */
-  CertificateDesk(Path directory, List<X509Certificate> own, Clock clock, Audit audit) {
+  public CertificateDesk(Path directory, List<X509Certificate> own, Clock clock, Audit audit) {
     this.audit = audit;
     this.register = new SiteRegister(directory, clock);
     this.registered = register.exists();
@@ -87,7 +88,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
   }
 
   /** Begins to watch; {@code cut} hears of each site whose connection is closed. */
-  void watch(WireServer wire, Consumer<SiteName> cut) {
+  public void watch(WireServer wire, Consumer<SiteName> cut) {
     var unused =
         watching.scheduleWithFixedDelay(
             () -> guarded(this::keepUp), 0, UPKEEP_HOURS, TimeUnit.HOURS);
@@ -284,7 +285,7 @@ final class CertificateDesk implements Registrar, AutoCloseable {
   }
 
   /** Whether a person's key does not count any more. */
-  boolean isRevoked(PeerIdentity.Person person) {
+  public boolean isRevoked(PeerIdentity.Person person) {
     return registered()
         && register.isRevoked(new PeerIdentity.Site(person.name(), person.certificate()));
   }
