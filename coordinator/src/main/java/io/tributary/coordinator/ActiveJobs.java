@@ -19,6 +19,7 @@ import io.tributary.common.wire.v1.Verdict;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.SiteVersion;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.ModelReference;

@@ -15,6 +15,7 @@ import io.tributary.common.wire.v1.ModelRequest;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.LedgerAnswers;
 import io.tributary.coordinator.job.RoundRecord;

@@ -1,6 +1,8 @@
 package io.tributary.coordinator;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.internal.views.HomeJobs;
+import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.store.CoordinatorHome;
 import java.nio.file.Path;

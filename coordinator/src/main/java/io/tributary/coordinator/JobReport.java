@@ -12,6 +12,8 @@ import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.Sha256;
+import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.RoundRecord;

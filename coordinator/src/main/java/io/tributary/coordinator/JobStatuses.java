@@ -4,6 +4,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.JobRow;

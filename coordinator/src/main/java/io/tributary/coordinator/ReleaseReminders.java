@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.PrivateReleases;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;

@@ -1,7 +1,10 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
@@ -17,10 +20,10 @@ import java.util.function.Function;
  * What a home says of its jobs while no coordinator runs in it. A job that one would go on with is
  * {@code suspended}.
  */
-final class HomeJobs implements JobReader {
+public final class HomeJobs implements JobReader {
   private final Path home;
 
-  HomeJobs(Path home) {
+  public HomeJobs(Path home) {
     this.home = home;
   }
 

@@ -1,16 +1,18 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
+import io.tributary.coordinator.JobResult;
+import io.tributary.coordinator.JobView;
 import java.nio.file.Path;
 
 /** Reads the result of a completed analysis from its model directory. */
-final class JobResults {
+public final class JobResults {
   private JobResults() {}
 
-  static JobResult of(JobView job) {
+  public static JobResult of(JobView job) {
     if (!job.state().equals("completed")) {
       throw UserErrorException.refused(
           "job " + job.job() + " is " + job.state() + ": only a completed analysis has a result");
@@ -20,7 +22,7 @@ final class JobResults {
   }
 
   /** Refuses a directory that holds anything but the result of this digest. */
-  static AnalysisReport report(Path models, String digest) {
+  public static AnalysisReport report(Path models, String digest) {
     if (!new ModelDirectory(models).describes(digest)) {
       throw UserErrorException.failed(
           models

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.views;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.tributary.common.config.UserErrorException;
@@ -6,6 +6,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.JobStatus;
@@ -35,7 +36,7 @@ import java.util.function.Function;
  * Shows jobs as people and programs see them, from the ledger. For any thread on which its states
  * may be asked.
  */
-final class JobViews {
+public final class JobViews {
   /** Most jobs in a list: the newest. */
   static final int MAX_LISTED = 1_000;
 
@@ -57,22 +58,22 @@ final class JobViews {
    *
    * @param states in which people see jobs: of some the ledger does not know all
    */
-  JobViews(Ledger ledger, Path home, Function<JobRow, String> states) {
+  public JobViews(Ledger ledger, Path home, Function<JobRow, String> states) {
     this.ledger = ledger;
     this.home = home;
     this.states = states;
   }
 
-  static String label(JobState state) {
+  public static String label(JobState state) {
     return state.name().toLowerCase(Locale.ROOT);
   }
 
-  static Set<String> labels(Set<JobState> states) {
+  public static Set<String> labels(Set<JobState> states) {
     return Set.copyOf(states.stream().map(JobViews::label).toList());
   }
 
   /** The job of that name, or of that run's id, as logs print it; fails when there is none. */
-  JobRow named(String name) {
+  public JobRow named(String name) {
     return ledger
         .jobNamed(name)
         .or(() -> ledger.job(name))
@@ -85,7 +86,7 @@ final class JobViews {
                         + " here: `tributary job list` shows all"));
   }
 
-  JobView of(JobRow row) {
+  public JobView of(JobRow row) {
     Optional<ModelRow> head = ledger.head(row.runId());
     return new JobView(
         row.name(),
@@ -118,7 +119,7 @@ final class JobViews {
    * The newest jobs. A live page asks every second, so only those that ran are read again until
    * {@link #changed} is called. For one thread.
    */
-  List<JobView> all() {
+  public List<JobView> all() {
     if (listed == null) {
       listed =
           new ArrayList<>(ledger.jobs(JobState.ALL, MAX_LISTED).stream().map(this::of).toList());
@@ -131,12 +132,12 @@ final class JobViews {
   }
 
   /** A job was submitted, or has another state. */
-  void changed() {
+  public void changed() {
     listed = null;
   }
 
   /** The last status of a job, in the state that the ledger has it in now. */
-  static JobStatus in(JobStatus last, JobRow row) {
+  public static JobStatus in(JobStatus last, JobRow row) {
     return new JobStatus(
         last.job(),
         label(row.state()),
@@ -157,7 +158,7 @@ final class JobViews {
   }
 
   /** A job that is not worked on, as the ledger has it. */
-  JobStatus status(JobRow row, SortedSet<SiteName> connected) {
+  public JobStatus status(JobRow row, SortedSet<SiteName> connected) {
     Optional<ModelRow> head = ledger.head(row.runId());
     List<RoundRecord> records = records(ledger, row);
     return new JobStatus(
@@ -199,7 +200,7 @@ final class JobViews {
   }
 
   /** What is printed last of a job that has ended without a runner, or in an earlier process. */
-  JobSummary summary(JobRow row) {
+  public JobSummary summary(JobRow row) {
     Optional<ModelRow> head = ledger.head(row.runId());
     List<RoundRecord> records = records(ledger, row);
     BestRound best = new BestRound(row.spec(), records);
@@ -224,12 +225,12 @@ final class JobViews {
         best.remark(completed));
   }
 
-  static List<RoundRecord> records(Ledger ledger, JobRow row) {
+  public static List<RoundRecord> records(Ledger ledger, JobRow row) {
     return records(ledger, row, 0);
   }
 
   /** Without the first so many. */
-  static List<RoundRecord> records(Ledger ledger, JobRow row, int from) {
+  public static List<RoundRecord> records(Ledger ledger, JobRow row, int from) {
     List<RoundRecord> records = new ArrayList<>();
     for (String json : ledger.records(row.runId()).stream().skip(from).toList()) {
       try {
@@ -243,7 +244,7 @@ final class JobViews {
   }
 
   /** The newest job; fails when there is none. */
-  JobRow newest() {
+  public JobRow newest() {
     return ledger.jobs(JobState.ALL, 1).stream()
         .findFirst()
         .orElseThrow(
