@@ -78,7 +78,8 @@
     <moved.client.data.texts>client.data.internal.texts.(JsonSpans|JsonTexts|LabelColumns|SiteColumn|TextCollector|TextEncoder|TextFiles)</moved.client.data.texts>
     <moved.coordinator.sites>coordinator.internal.sites.(BaseSender|CertificateDesk|ConnectedSites|ReadingBudget|SiteVersion)</moved.coordinator.sites>
     <moved.coordinator.views>coordinator.internal.views.(HomeJobs|JobViews)</moved.coordinator.views>
-    <before.nullaway.moved>${moved.client.terms}|${moved.client.home}|${moved.client.log}|${moved.client.analysis}|${moved.client.consent}|${moved.client.privacy}|${moved.client.storage}|${moved.client.task}|${moved.client.connection}|${moved.client.page}|${moved.client.data.files}|${moved.client.data.tables}|${moved.client.data.conversations}|${moved.client.data.texts}|${moved.coordinator.sites}|${moved.coordinator.views}</before.nullaway.moved>
+    <moved.coordinator.scheduling>coordinator.internal.scheduling.(ActiveJobs|ClientScheduler|ClosedJobs|JobFit|JobStatuses|JobStores|JobTimer|OwnerThread|ReleaseReminders|ServedJobs|Sites)</moved.coordinator.scheduling>
+    <before.nullaway.moved>${moved.client.terms}|${moved.client.home}|${moved.client.log}|${moved.client.analysis}|${moved.client.consent}|${moved.client.privacy}|${moved.client.storage}|${moved.client.task}|${moved.client.connection}|${moved.client.page}|${moved.client.data.files}|${moved.client.data.tables}|${moved.client.data.conversations}|${moved.client.data.texts}|${moved.coordinator.sites}|${moved.coordinator.views}|${moved.coordinator.scheduling}</before.nullaway.moved>
     <!-- Tests are left out, and picocli sets the fields that it knows. -->
     <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway}).[A-Z]\w*,io.tributary.(${before.nullaway.moved}),\S*(Test|IT) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
     <nullaway.version>0.12.10</nullaway.version>

@@ -37,7 +37,8 @@ class PausedJobTest {
       var unusedPaused =
           first.jobs().submit(job).thenCompose(view -> first.jobs().pause("held")).join();
     }
-    Logger logger = (Logger) LoggerFactory.getLogger("io.tributary.coordinator.ServedJobs");
+    Logger logger =
+        (Logger) LoggerFactory.getLogger("io.tributary.coordinator.internal.scheduling.ServedJobs");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);

@@ -15,6 +15,7 @@ import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;

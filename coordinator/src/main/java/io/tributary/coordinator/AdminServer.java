@@ -16,6 +16,7 @@ import io.tributary.common.page.Routes;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.wire.AdminHttp;
+import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobState;

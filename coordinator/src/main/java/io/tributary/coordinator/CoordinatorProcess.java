@@ -2,6 +2,7 @@ package io.tributary.coordinator;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.job.JobSummary;
 import java.time.Clock;
 import java.util.Optional;

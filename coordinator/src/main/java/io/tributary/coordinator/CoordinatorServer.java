@@ -26,6 +26,8 @@ import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.WireServer;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.coordinator.internal.scheduling.FatalErrors;
+import io.tributary.coordinator.internal.scheduling.OwnerThread;
 import io.tributary.coordinator.internal.sites.CertificateDesk;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.LedgerException;

@@ -2,6 +2,7 @@ package io.tributary.coordinator;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.page.Sheet;
+import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.job.JobStatus;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.tributary.coordinator;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.workbench.Federation;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

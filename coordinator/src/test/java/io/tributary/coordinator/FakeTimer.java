@@ -4,4 +4,4 @@ import io.tributary.common.time.VirtualTime;
 import io.tributary.coordinator.job.Timer;
 
 /** A clock that moves when a test says so. */
-final class FakeTimer extends VirtualTime implements Timer {}
+public final class FakeTimer extends VirtualTime implements Timer {}

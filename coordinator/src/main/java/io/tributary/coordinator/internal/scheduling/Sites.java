@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
@@ -18,6 +18,7 @@ import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.Refusal;
+import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.ReadingBudget;
 import io.tributary.coordinator.internal.sites.SiteVersion;
@@ -49,11 +50,11 @@ import org.slf4j.LoggerFactory;
  * send to the job that it is about, and ejects and readmits them for the operator. All that other
  * classes call may be called on any thread; all else is confined to the owner's.
  */
-final class Sites {
+public final class Sites {
   private static final Logger LOG = LoggerFactory.getLogger(Sites.class);
 
   /** How long sites have to say whether they could take part in a job. */
-  static final long CHECK_MILLIS = 7_000;
+  public static final long CHECK_MILLIS = 7_000;
 
   /** A site that breaks the protocol so often gets no tasks, so that no round waits for it ... */
   static final int MAX_VIOLATIONS = 3;
@@ -85,7 +86,7 @@ final class Sites {
   private final ReleaseReminders reminders;
   private final ReadingBudget reading = new ReadingBudget();
 
-  Sites(
+  public Sites(
       Executor owner,
       Timer timer,
       ConnectedSites connected,
@@ -107,15 +108,15 @@ final class Sites {
   // ---- who may come in ----
 
   /** Completes when the site may open its connection; fails with a {@link ProtocolException}. */
-  CompletableFuture<Void> admit(Caller caller) {
+  public CompletableFuture<Void> admit(Caller caller) {
     return OwnerThread.ask(owner, () -> connected.makeRoom(caller, timer));
   }
 
   /** How long ago a site was heard. */
-  record LastWord(boolean connected, long seconds) {}
+  public record LastWord(boolean connected, long seconds) {}
 
   /** Of every site that this process has seen, by name. */
-  CompletableFuture<SortedMap<String, LastWord>> lastWords() {
+  public CompletableFuture<SortedMap<String, LastWord>> lastWords() {
     return ask(
         () -> {
           SortedMap<String, LastWord> words = new TreeMap<>();
@@ -133,7 +134,7 @@ final class Sites {
   }
 
   /** Every site that is connected or ejected, by name. */
-  CompletableFuture<List<SiteView>> list() {
+  public CompletableFuture<List<SiteView>> list() {
     return ask(
         () -> {
           SortedSet<SiteName> all = connected.names();
@@ -143,7 +144,7 @@ final class Sites {
   }
 
   /** Refuses a site from now on; what it works on is given up, what was accepted of it stays. */
-  CompletableFuture<SiteView> eject(SiteName site) {
+  public CompletableFuture<SiteView> eject(SiteName site) {
     return ask(
         () -> {
           ejected.eject(site);
@@ -159,12 +160,12 @@ final class Sites {
   }
 
   /** Gives up the task of a site whose key is revoked, so that no round waits for its return. */
-  void revoked(SiteName site) {
+  public void revoked(SiteName site) {
     owner.execute(() -> expel(site));
   }
 
   /** Lets an ejected site connect again; fails when it is not ejected. */
-  CompletableFuture<SiteView> readmit(SiteName site) {
+  public CompletableFuture<SiteView> readmit(SiteName site) {
     return ask(
         () -> {
           ejected.readmit(site);
@@ -202,7 +203,7 @@ final class Sites {
   // ---- who could take part ----
 
   /** Asks every connected site whether it could take part in a job; nothing is trained or kept. */
-  CompletableFuture<SortedMap<String, SiteCheck>> check(JobSpec job) {
+  public CompletableFuture<SortedMap<String, SiteCheck>> check(JobSpec job) {
     return OwnerThread.ask(owner, () -> begin(job));
   }
 
@@ -281,13 +282,13 @@ final class Sites {
    * One site's connection as the wire sees it: hands messages to the owner's thread and chunks to
    * the spool, and keeps both within the {@link ReadingBudget}.
    */
-  final class Listener implements WireListener {
+  public final class Listener implements WireListener {
     private final SiteName site;
     private final ByteString homeId;
     private final List<String> capabilities;
     private ReadingBudget.Share waiting; // set in opened, before anything else is called
 
-    Listener(SiteName site, ByteString homeId, List<String> capabilities) {
+    public Listener(SiteName site, ByteString homeId, List<String> capabilities) {
       this.capabilities = capabilities;
       this.site = site;
       this.homeId = homeId;

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.Envelope;

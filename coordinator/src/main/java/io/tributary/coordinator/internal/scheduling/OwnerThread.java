@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
@@ -21,20 +21,20 @@ import org.slf4j.LoggerFactory;
  * fill it: a few messages per connection ({@code ReadingBudget}), one timer and one piece of disk
  * work per task.
  */
-final class OwnerThread implements Executor, Timer, AutoCloseable {
+public final class OwnerThread implements Executor, Timer, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerThread.class);
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
   private final ScheduledThreadPoolExecutor thread;
   private volatile Consumer<Throwable> onFailure = failure -> {};
 
-  OwnerThread() {
+  public OwnerThread() {
     thread = new ScheduledThreadPoolExecutor(1, Daemons.named("coordinator-owner"));
     thread.setRemoveOnCancelPolicy(true);
   }
 
   /** Sets what is called on a defect: a task that threw. The thread itself goes on. */
-  void onFailure(Consumer<Throwable> handler) {
+  public void onFailure(Consumer<Throwable> handler) {
     onFailure = handler;
   }
 
@@ -94,7 +94,8 @@ final class OwnerThread implements Executor, Timer, AutoCloseable {
    * Asks on an owner's thread and brings the answer back; what the asker cannot put right is thrown
    * there too.
    */
-  static <T> CompletableFuture<T> ask(Executor owner, Supplier<CompletableFuture<T>> question) {
+  public static <T> CompletableFuture<T> ask(
+      Executor owner, Supplier<CompletableFuture<T>> question) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     owner.execute(
         () -> {

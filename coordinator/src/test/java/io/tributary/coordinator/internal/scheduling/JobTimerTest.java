@@ -1,7 +1,8 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.coordinator.FakeTimer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,8 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.coordinator.CoordinatorConfig;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -1,8 +1,10 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.tls.SiteName;
-import io.tributary.coordinator.ActiveJobs.Job;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;

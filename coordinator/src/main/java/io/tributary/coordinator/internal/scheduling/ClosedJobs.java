@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.model.ModelDirectory;
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * end of its job still gets its receipt, or is told why there is none. Confined to the owner's
  * thread.
  */
-final class ClosedJobs {
+public final class ClosedJobs {
   /** Most ended jobs whose newest entry a site gets when it connects. */
   static final int MAX_ANNOUNCED = 8;
 
@@ -71,7 +71,7 @@ final class ClosedJobs {
 
   private final Map<SiteName, Envelope> untold = new NewestMap<>(MAX_UNTOLD);
 
-  ClosedJobs(Ledger ledger, WireLimits limits, ConnectedSites sites) {
+  public ClosedJobs(Ledger ledger, WireLimits limits, ConnectedSites sites) {
     this.ledger = ledger;
     this.pieceBytes = limits.maxControlFrameBytes() / PIECES_A_FRAME;
     this.answers = new LedgerAnswers(ledger, limits);

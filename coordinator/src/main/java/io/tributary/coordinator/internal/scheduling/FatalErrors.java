@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.coordinator.ledger.LedgerException;
@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /** Tells the operator why a coordinator has stopped, and what to do. */
-final class FatalErrors {
+public final class FatalErrors {
 
   /** Ends what is told of a cause that its operator can put right. */
   static final String STOPPED =
@@ -17,7 +17,7 @@ final class FatalErrors {
   private FatalErrors() {}
 
   /** What to tell the user of it. */
-  static UserErrorException explained(Throwable failure) {
+  public static UserErrorException explained(Throwable failure) {
     Throwable cause = failure;
     while ((cause instanceof ExecutionException || cause instanceof CompletionException)
         && cause.getCause() != null) {

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

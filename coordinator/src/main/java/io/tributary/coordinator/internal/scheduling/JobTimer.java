@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.coordinator.job.Timer;
 import java.util.LinkedHashSet;

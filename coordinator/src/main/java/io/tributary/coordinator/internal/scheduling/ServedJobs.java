@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
@@ -13,7 +13,12 @@ import io.tributary.common.job.TaskJobs;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.WireLimits;
-import io.tributary.coordinator.ActiveJobs.Job;
+import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.Jobs;
+import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
@@ -46,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * {@link Jobs} may be called on any thread and take every question to the owner's, to which all
  * else is confined.
  */
-final class ServedJobs implements Jobs {
+public final class ServedJobs implements Jobs {
   private static final Logger LOG = LoggerFactory.getLogger(ServedJobs.class);
   static final String PAUSED_BY_OPERATOR = "paused by its operator";
   static final String STOPPED_BY_OPERATOR = "stopped by its operator";
@@ -68,13 +73,13 @@ final class ServedJobs implements Jobs {
   private final Map<String, Asked> asked = new HashMap<>();
   private final Map<String, CompletableFuture<JobSummary>> ends = new HashMap<>();
   private CompletableFuture<Void> idle = new CompletableFuture<>();
-  final CompletableFuture<Throwable> failed = new CompletableFuture<>();
+  public final CompletableFuture<Throwable> failed = new CompletableFuture<>();
   private boolean suspending;
-  Audit audit = Audit.NONE;
+  public Audit audit = Audit.NONE;
   private Optional<Throwable> failure = Optional.empty();
 
   /** Nothing happens before {@link #start}. */
-  ServedJobs(
+  public ServedJobs(
       Path home,
       Ledger ledger,
       WireLimits limits,
@@ -236,7 +241,7 @@ final class ServedJobs implements Jobs {
   // ---- jobs are taken up and come to rest ----
 
   /** See {@link CoordinatorCore#examine}. */
-  CompletableFuture<Void> examine() {
+  public CompletableFuture<Void> examine() {
     return CompletableFuture.allOf(
         ledger.jobs(JobState.LIVE, Integer.MAX_VALUE).stream()
             .map(stores::examine)
@@ -244,7 +249,7 @@ final class ServedJobs implements Jobs {
   }
 
   /** Goes on with every job that ran when the last process ended, then starts queued ones. */
-  void start() {
+  public void start() {
     List<JobRow> all = ledger.jobs();
     if (!all.isEmpty() && all.stream().allMatch(row -> row.state().isEnded())) {
       // Whether its sites were told before this process began is not known.
@@ -474,7 +479,7 @@ final class ServedJobs implements Jobs {
   // ---- the whole queue ----
 
   /** Completes when every job has ended, or nothing runs because this process is to stop. */
-  CompletableFuture<Void> idle() {
+  public CompletableFuture<Void> idle() {
     CompletableFuture<Void> answer = idle;
     answerIdle();
     return answer;
@@ -490,7 +495,7 @@ final class ServedJobs implements Jobs {
   }
 
   /** Writes down where every job stands and starts nothing more; {@link #idle} tells when. */
-  void suspend(String reason) {
+  public void suspend(String reason) {
     if (suspending || failure.isPresent()) {
       return;
     }
@@ -500,7 +505,7 @@ final class ServedJobs implements Jobs {
   }
 
   /** Gives everything up after a defect: the ledger stays as it is, and the next start goes on. */
-  void fail(Throwable cause) {
+  public void fail(Throwable cause) {
     ports
         .owner()
         .execute(

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
@@ -16,6 +16,7 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.Verdict;
+import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.SiteVersion;
