@@ -16,6 +16,8 @@ import io.tributary.common.page.Routes;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.wire.AdminHttp;
+import io.tributary.coordinator.internal.reports.JobFigures;
+import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;

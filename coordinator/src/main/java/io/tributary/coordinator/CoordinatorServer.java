@@ -26,6 +26,7 @@ import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.WireServer;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.OwnerThread;
 import io.tributary.coordinator.internal.sites.CertificateDesk;

@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.tls.TlsMaterial;
+import io.tributary.coordinator.internal.reports.JobReport;
 import io.tributary.coordinator.store.HomeLedger;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;

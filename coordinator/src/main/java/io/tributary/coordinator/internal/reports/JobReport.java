@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** A job's report, from all its rounds in the ledger. */
-final class JobReport {
+public final class JobReport {
   private final Ledger ledger;
   private final JobRow row;
   private final Path home;
@@ -44,7 +44,7 @@ final class JobReport {
   private final int published;
   private final List<RoundRecord> history;
 
-  JobReport(Path home, Ledger ledger, String name, X509Certificate root) {
+  public JobReport(Path home, Ledger ledger, String name, X509Certificate root) {
     this.ledger = ledger;
     this.row = JobFigures.named(ledger, name);
     this.home = home;
@@ -53,7 +53,7 @@ final class JobReport {
     this.history = JobViews.records(ledger, row);
   }
 
-  List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
+  public List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
     if (row.spec().analysis() != null) {
       return analysis(about).write(html, replace, Map.of());
     }

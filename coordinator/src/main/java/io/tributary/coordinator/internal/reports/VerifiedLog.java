@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;

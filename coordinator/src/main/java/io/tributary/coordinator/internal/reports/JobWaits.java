@@ -1,7 +1,8 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.page.Sheet;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.job.JobStatus;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import static io.tributary.common.config.UserErrorException.usage;
 import static io.tributary.common.page.Sheet.facts;
@@ -30,7 +30,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The figures and sentences that a job's live page and its report share. */
-final class JobFigures {
+public final class JobFigures {
   private final Ledger ledger;
   private final JobRow row;
   private final JobSpec job;
@@ -142,7 +142,7 @@ final class JobFigures {
     return ScoreSections.calibration(kept.map(record -> record.heldOut().scores()).orElse(null));
   }
 
-  static long updates(RoundRecord record) {
+  public static long updates(RoundRecord record) {
     return record.sites().stream().filter(site -> site.state().equals("folded")).count();
   }
 

@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.page.tensorboard.Event;
 import io.tributary.coordinator.job.RoundRecord;

@@ -1,12 +1,13 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import static io.tributary.common.page.Sheet.row;
-import static io.tributary.coordinator.JobFigures.look;
+import static io.tributary.coordinator.internal.reports.JobFigures.look;
 
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;

@@ -1,10 +1,11 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;

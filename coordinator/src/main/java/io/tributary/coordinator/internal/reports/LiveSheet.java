@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.reports;
 
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
@@ -9,6 +9,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.job.JobStatus;
@@ -26,7 +27,7 @@ import java.util.Set;
 import java.util.SortedMap;
 
 /** A job's live page. Used by one thread at a time. */
-final class LiveSheet {
+public final class LiveSheet {
 
   private static final int LIVE_ROUNDS = 10;
   private final JobSpec job;
@@ -42,7 +43,7 @@ final class LiveSheet {
   private Section rounds;
   private Map<String, Cell> protection;
 
-  LiveSheet(Ledger ledger, String name, X509Certificate root) {
+  public LiveSheet(Ledger ledger, String name, X509Certificate root) {
     JobRow row = JobFigures.named(ledger, name);
     this.job = row.spec();
     this.figures = new JobFigures(ledger, row);
@@ -51,7 +52,7 @@ final class LiveSheet {
     this.yaml = figures.yaml();
   }
 
-  static Sheet withoutJobs(SortedMap<String, Sites.LastWord> words) {
+  public static Sheet withoutJobs(SortedMap<String, Sites.LastWord> words) {
     return new Sheet(
         List.of(
             new Sheet.Head(
@@ -69,7 +70,7 @@ final class LiveSheet {
             LiveTables.sites(List.of(), words, Map.of(), Look.PLAIN, "idle")));
   }
 
-  Sheet live(
+  public Sheet live(
       JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
     if (!status.history().equals(history)) {
       int size = status.history().size();
