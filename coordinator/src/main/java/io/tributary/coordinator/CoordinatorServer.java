@@ -26,6 +26,8 @@ import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.WireServer;
 import io.tributary.common.wire.v1.RefusalCode;
+import io.tributary.coordinator.internal.admin.AdminServer;
+import io.tributary.coordinator.internal.admin.ServedFederation;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.OwnerThread;

@@ -1,6 +1,9 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.admin;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.Jobs;
+import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.workbench.Federation;
 import java.util.Set;
@@ -11,7 +14,7 @@ import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 
 /** Answers the workbench from a running coordinator. */
-record ServedFederation(Jobs jobs, Sites sites, IntSupplier wirePort) implements Federation {
+public record ServedFederation(Jobs jobs, Sites sites, IntSupplier wirePort) implements Federation {
   private static final int WAIT_SECONDS = 5;
 
   @Override

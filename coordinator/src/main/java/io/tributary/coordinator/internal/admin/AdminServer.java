@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.admin;
 
 import io.tributary.common.access.Accounts;
 import io.tributary.common.access.CertifiedPeople;
@@ -16,6 +16,8 @@ import io.tributary.common.page.Routes;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.wire.AdminHttp;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.internal.reports.JobFigures;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.Sites;
@@ -47,13 +49,14 @@ import org.slf4j.LoggerFactory;
  * A coordinator for people: the subject of its {@link PageServer}, and the {@link AdminApi} by
  * certificate on the sites' port.
  */
-final class AdminServer implements PageServer.Subject, AutoCloseable {
+public final class AdminServer implements PageServer.Subject, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
   private static final int REMOTE_THREADS = 4;
   private static final int MAX_WAITING = 16;
 
   /** What the coordinator has written down, and where. */
-  record Books(Audit audit, Ledger ledger, Path home, Path authority, CertifiedPeople people) {}
+  public record Books(
+      Audit audit, Ledger ledger, Path home, Path authority, CertifiedPeople people) {}
 
   /** Jobs whose sheets are remembered. */
   private static final int MAX_SHEETS = 4;
@@ -76,7 +79,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
   private final Map<JobView, JobStatus> resting =
       Collections.synchronizedMap(new NewestMap<>(MAX_SHEETS));
 
-  AdminServer(
+  public AdminServer(
       Jobs jobs,
       Sites sites,
       Function<String, LiveSheet> newSheet,
@@ -216,7 +219,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
   }
 
   /** Adds routes of the page alone, before it starts. */
-  void add(List<Route> routes) {
+  public void add(List<Route> routes) {
     pageRoutes.addAll(routes);
   }
 
@@ -246,7 +249,7 @@ final class AdminServer implements PageServer.Subject, AutoCloseable {
   }
 
   /** Answers on the sites' port. Only persons get a thread. */
-  CompletableFuture<Answer> remote(AdminHttp.Request request) {
+  public CompletableFuture<Answer> remote(AdminHttp.Request request) {
     try {
       if (!(request.peer() instanceof PeerIdentity.Person person)) {
         String site =

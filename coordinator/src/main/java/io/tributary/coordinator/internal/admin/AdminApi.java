@@ -1,4 +1,4 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.admin;
 
 import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
@@ -15,6 +15,11 @@ import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobResult;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.Jobs;
+import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;

@@ -1,8 +1,9 @@
-package io.tributary.coordinator;
+package io.tributary.coordinator.internal.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.page.PageServer.Answer;
+import io.tributary.coordinator.JobView;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
