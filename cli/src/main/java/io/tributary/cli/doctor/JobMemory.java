@@ -12,7 +12,7 @@ import io.tributary.training.GpuCard;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
-import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;

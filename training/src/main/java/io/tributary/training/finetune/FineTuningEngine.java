@@ -10,7 +10,7 @@ import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

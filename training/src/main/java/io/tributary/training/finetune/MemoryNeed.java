@@ -7,7 +7,7 @@ import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.KeyValueCache;
-import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.util.Optional;
 import java.util.regex.Pattern;
 

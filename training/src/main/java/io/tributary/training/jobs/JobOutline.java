@@ -17,7 +17,7 @@ import io.tributary.training.hub.Hub;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.BaseOutline;
 import io.tributary.training.pretrained.CheckpointImport;
-import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import io.tributary.training.torch.LocalTorch;
 import io.tributary.training.torch.TorchImport;
 import java.nio.file.Files;

@@ -13,7 +13,7 @@ import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.CheckpointImport;
-import io.tributary.training.pretrained.StoredTypes;
+import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import io.tributary.training.torch.TorchImport;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,6 +6,8 @@ import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
+import io.tributary.training.pretrained.internal.formats.Malformed;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.internal.formats.StatedTokens;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import io.tributary.training.tokens.TokenizerFile;

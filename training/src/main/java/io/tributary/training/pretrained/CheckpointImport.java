@@ -10,6 +10,7 @@ import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

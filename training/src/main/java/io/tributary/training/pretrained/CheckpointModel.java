@@ -9,6 +9,9 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.pretrained.Checkpoint.Family;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.formats.Malformed;
+import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.List;
 import java.util.function.Supplier;
 

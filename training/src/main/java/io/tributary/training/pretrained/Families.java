@@ -1,6 +1,8 @@
 package io.tributary.training.pretrained;
 
 import io.tributary.training.pretrained.Checkpoint.Family;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -7,6 +7,8 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.Gpt2Tensors;
 import io.tributary.training.mapping.TensorMapping;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.Map;
 
 /**

@@ -9,6 +9,7 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.LlamaTensors;
 import io.tributary.training.mapping.TensorMapping;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.Map;
 
 /**

@@ -6,6 +6,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.Checkpoint.Form;
 import io.tributary.training.pretrained.Checkpoint.Part;
+import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

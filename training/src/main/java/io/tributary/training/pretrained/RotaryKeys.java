@@ -3,6 +3,7 @@ package io.tributary.training.pretrained;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.RotaryBands;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.Map;
 import java.util.Set;
 

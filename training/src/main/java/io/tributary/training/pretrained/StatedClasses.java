@@ -1,5 +1,6 @@
 package io.tributary.training.pretrained;
 
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

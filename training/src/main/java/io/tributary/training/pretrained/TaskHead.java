@@ -2,6 +2,7 @@ package io.tributary.training.pretrained;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.model.HeadRules;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

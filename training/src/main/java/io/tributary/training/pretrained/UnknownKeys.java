@@ -1,6 +1,7 @@
 package io.tributary.training.pretrained;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.Map;
 import java.util.regex.Pattern;
 

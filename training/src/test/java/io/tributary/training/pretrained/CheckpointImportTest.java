@@ -14,6 +14,8 @@ import io.tributary.common.model.TuningRules;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.io.IOException;
 import java.nio.FloatBuffer;
 import java.nio.charset.StandardCharsets;

@@ -15,6 +15,7 @@ import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -12,16 +12,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Writes ONNX files for tests, field by field, by the numbers of {@code onnx.proto}. */
-final class OnnxWriter {
+public final class OnnxWriter {
   /** Writes the fields of one message. */
   @FunctionalInterface
-  interface Fields {
+  public interface Fields {
     void to(CodedOutputStream out) throws IOException;
   }
 
   private final ByteArrayOutputStream graph = new ByteArrayOutputStream();
 
-  static byte[] message(Fields fields) {
+  public static byte[] message(Fields fields) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
       CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -37,7 +37,7 @@ final class OnnxWriter {
     out.writeBytes(field, ByteString.copyFrom(message));
   }
 
-  static byte[] littleEndian(float... values) {
+  public static byte[] littleEndian(float... values) {
     ByteBuffer bytes = ByteBuffer.allocate(values.length * 4).order(ByteOrder.LITTLE_ENDIAN);
     for (float value : values) {
       bytes.putFloat(value);
@@ -45,7 +45,8 @@ final class OnnxWriter {
     return bytes.array();
   }
 
-  static byte[] tensor(String name, int type, List<Integer> shape, int dataField, byte[] data) {
+  public static byte[] tensor(
+      String name, int type, List<Integer> shape, int dataField, byte[] data) {
     return message(
         out -> {
           for (int dimension : shape) {
@@ -57,20 +58,20 @@ final class OnnxWriter {
         });
   }
 
-  OnnxWriter floats(String name, List<Integer> shape, float... values) {
+  public OnnxWriter floats(String name, List<Integer> shape, float... values) {
     return initializer(tensor(name, 1, shape, 9, littleEndian(values)));
   }
 
-  OnnxWriter initializer(byte[] tensor) {
+  public OnnxWriter initializer(byte[] tensor) {
     graph.writeBytes(message(out -> part(out, 5, tensor)));
     return this;
   }
 
-  OnnxWriter node(String operation, List<String> inputs, String output) {
+  public OnnxWriter node(String operation, List<String> inputs, String output) {
     return node(operation, inputs, output, null);
   }
 
-  OnnxWriter constant(String output, int type, byte[] raw) {
+  public OnnxWriter constant(String output, int type, byte[] raw) {
     return node("Constant", List.of(), output, tensor("", type, List.of(), 9, raw));
   }
 
@@ -98,7 +99,7 @@ final class OnnxWriter {
     return this;
   }
 
-  byte[] bytes() {
+  public byte[] bytes() {
     return message(
         out -> {
           out.writeInt64(1, 8);

@@ -1,12 +1,12 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.TensorSpec;
-import io.tributary.training.pretrained.TensorFile.StoredTensor;
-import io.tributary.training.pretrained.TensorFile.StoredTensor.NumberType;
+import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor;
+import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor.NumberType;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public record StoredTypes(long float32, long float16, long bfloat16) {
     }
   }
 
-  static StoredTypes in(SourceFiles files) {
+  public static StoredTypes in(SourceFiles files) {
     try (TensorFile file = files.tensors()) {
       return new StoredTypes(
           count(file, NumberType.FLOAT32),
@@ -65,7 +65,7 @@ public record StoredTypes(long float32, long float16, long bfloat16) {
         : new StoredTypes(0, 0, values);
   }
 
-  static long valuesInBase(TransformerConfig model) {
+  public static long valuesInBase(TransformerConfig model) {
     return model.wholeLayout().tensors().stream()
         .filter(tensor -> model.isInBase(tensor.name()))
         .mapToLong(TensorSpec::size)
@@ -73,7 +73,7 @@ public record StoredTypes(long float32, long float16, long bfloat16) {
   }
 
   /** The same shares of another total: a file may have tensors that a job does not load. */
-  StoredTypes scaledTo(long total) {
+  public StoredTypes scaledTo(long total) {
     double factor = (double) total / Math.max(1, values());
     long wide = Math.min(total, Math.round(float32 * factor));
     long half = Math.min(total - wide, Math.round(float16 * factor));

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -6,6 +6,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
+import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -47,10 +48,10 @@ import java.util.stream.Stream;
  * Numbers are big-endian and files are in the order of their names, so that equal models have equal
  * digests.
  */
-final class SourceFiles {
-  static final String CONFIG = "config.json";
-  static final String TOKENIZER = ModelDirectory.TOKENIZER_FILE;
-  static final String TOKENIZER_CONFIG = "tokenizer_config.json";
+public final class SourceFiles {
+  public static final String CONFIG = "config.json";
+  public static final String TOKENIZER = ModelDirectory.TOKENIZER_FILE;
+  public static final String TOKENIZER_CONFIG = "tokenizer_config.json";
 
   private static final String WEIGHTS = "model.safetensors";
   private static final String INDEX = WEIGHTS + ".index.json";
@@ -93,7 +94,7 @@ final class SourceFiles {
   }
 
   /** Those of a directory. Their lengths alone refuse a model that is too large. */
-  static SourceFiles in(Path directory) {
+  public static SourceFiles in(Path directory) {
     SourceFiles files = ofAnySize(directory);
     files.requireSize(files.slices.values().stream().mapToLong(Slice::bytes).sum());
     return files;
@@ -107,7 +108,7 @@ final class SourceFiles {
             });
   }
 
-  static SourceFiles ofAnySize(Path directory) {
+  public static SourceFiles ofAnySize(Path directory) {
     SourceFiles files = new SourceFiles(directory);
     SMALL.stream()
         .filter(name -> name.equals(CONFIG) || Files.exists(directory.resolve(name)))
@@ -117,7 +118,7 @@ final class SourceFiles {
   }
 
   /** Only the settings that lie beside a tokenizer. */
-  static SourceFiles beside(Path tokenizer) {
+  public static SourceFiles beside(Path tokenizer) {
     SourceFiles files = new SourceFiles(tokenizer.resolveSibling(""));
     ModelDirectory.TOKENIZER_SETTINGS.stream()
         .filter(name -> Files.exists(files.path(name)))
@@ -162,7 +163,7 @@ final class SourceFiles {
   /**
    * Those of a base model's file. Their names are checked, because an export writes files by them.
    */
-  static SourceFiles packedIn(Path file) {
+  public static SourceFiles packedIn(Path file) {
     SourceFiles files = new SourceFiles(file);
     try (FileChannel channel = FileChannel.open(file)) {
       DataInputStream in = new DataInputStream(Channels.newInputStream(channel));
@@ -196,7 +197,7 @@ final class SourceFiles {
   }
 
   /** Writes the file of a base model, which always has a {@code tokenizer.json}. */
-  void pack(OutputStream to) throws IOException {
+  public void pack(OutputStream to) throws IOException {
     byte[] tokenizer = read(TOKENIZER);
     Map<String, Slice> all = packedSlices();
     to.write(header(all));
@@ -223,7 +224,7 @@ final class SourceFiles {
   }
 
   /** The length of what {@link #pack} writes. */
-  long packedBytes() {
+  public long packedBytes() {
     Map<String, Slice> all = packedSlices();
     long bytes = header(all).length + all.values().stream().mapToLong(Slice::bytes).sum();
     requireSize(bytes);
@@ -256,7 +257,7 @@ final class SourceFiles {
    * which no program can set back. It is empty where a change might go unnoticed: on a system
    * without that time, and just after a change, when the next might get the same time.
    */
-  Optional<String> stamp() {
+  public Optional<String> stamp() {
     // A tokenizer that is made of a vocabulary may differ between versions of this program.
     StringBuilder stamp = new StringBuilder(has(TOKENIZER) ? "" : Sha256.hex(read(TOKENIZER)));
     try {
@@ -279,7 +280,7 @@ final class SourceFiles {
   }
 
   /** Equal as long as no file is changed. */
-  String fingerprint() {
+  public String fingerprint() {
     return slices.values().stream()
         .map(
             slice ->
@@ -293,21 +294,21 @@ final class SourceFiles {
   }
 
   /** The names of all files but the weights. */
-  List<String> small() {
+  public List<String> small() {
     return SMALL.stream().filter(this::has).toList();
   }
 
-  boolean has(String name) {
+  public boolean has(String name) {
     return slices.containsKey(name);
   }
 
   /** How messages call a file. */
-  Path path(String name) {
+  public Path path(String name) {
     return place.resolve(name);
   }
 
   /** The content of a small file. */
-  byte[] read(String name) {
+  public byte[] read(String name) {
     Slice slice = slices.get(name);
     if (slice == null && name.equals(TOKENIZER)) {
       if (madeTokenizer == null) {
@@ -328,18 +329,18 @@ final class SourceFiles {
   }
 
   /** The keys of a JSON file; none if there is no such file. */
-  HuggingFaceConfig json(String name) {
+  public HuggingFaceConfig json(String name) {
     return HuggingFaceConfig.of(path(name), has(name) ? read(name) : new byte[] {'{', '}'});
   }
 
   /** The contents of all files but the weights, by name. */
-  SortedMap<String, byte[]> smallContents() {
+  public SortedMap<String, byte[]> smallContents() {
     SortedMap<String, byte[]> all = new TreeMap<>();
     small().forEach(name -> all.put(name, read(name)));
     return all;
   }
 
-  List<BaseSource.Shard> shardStarts() {
+  public List<BaseSource.Shard> shardStarts() {
     return weights().stream()
         .map(shard -> new BaseSource.Shard(shard.file().toAbsolutePath().toString(), shard.start()))
         .toList();
@@ -350,7 +351,7 @@ final class SourceFiles {
   }
 
   /** Opens the tensors of all shards. */
-  TensorFile tensors() {
+  public TensorFile tensors() {
     List<Slice> shards = weights();
     TensorFile all = open(shards.get(0));
     try {

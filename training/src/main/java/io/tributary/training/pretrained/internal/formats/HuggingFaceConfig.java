@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.pretrained.RefusedKey;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.nio.file.Files;
@@ -24,7 +25,7 @@ import java.util.Set;
  * model computes is either one that we have or refused by its name; keys that only concern training
  * or generation are not looked at.
  */
-final class HuggingFaceConfig {
+public final class HuggingFaceConfig {
   private static final int MAX_BYTES = 1 << 20;
 
   private static final ObjectMapper JSON =
@@ -55,7 +56,7 @@ final class HuggingFaceConfig {
    * @throws io.tributary.common.config.UserErrorException when there is none or it is no JSON
    *     object
    */
-  static HuggingFaceConfig read(Path path) {
+  public static HuggingFaceConfig read(Path path) {
     if (!Files.exists(path) && Files.isDirectory(path.resolveSibling("snapshots"))) {
       throw Malformed.unsupported(
           path,
@@ -83,27 +84,27 @@ final class HuggingFaceConfig {
     }
   }
 
-  Path path() {
+  public Path path() {
     return path;
   }
 
   /** All keys. */
-  ObjectNode keys() {
+  public ObjectNode keys() {
     return (ObjectNode) root;
   }
 
   /** Whether anybody has asked for a key. */
-  boolean wasRead(String key) {
+  public boolean wasRead(String key) {
     return read.contains(key);
   }
 
-  boolean has(String key) {
+  public boolean has(String key) {
     read.add(key);
     return root.hasNonNull(key);
   }
 
   /** A size that must be there. */
-  int size(String key) {
+  public int size(String key) {
     read.add(key);
     JsonNode value = root.path(key);
     if (!value.isIntegralNumber() || !value.canConvertToInt() || value.asInt() < 1) {
@@ -113,12 +114,12 @@ final class HuggingFaceConfig {
   }
 
   /** A size, or another where it is absent. */
-  int size(String key, int otherwise) {
+  public int size(String key, int otherwise) {
     return has(key) ? size(key) : otherwise;
   }
 
   /** A number, or another where it is absent. */
-  double number(String key, double otherwise) {
+  public double number(String key, double otherwise) {
     read.add(key);
     return number(root, "", key, otherwise);
   }
@@ -133,7 +134,7 @@ final class HuggingFaceConfig {
     return parent.get(key).asDouble();
   }
 
-  boolean flag(String key, boolean otherwise) {
+  public boolean flag(String key, boolean otherwise) {
     if (!has(key)) {
       return otherwise;
     }
@@ -144,12 +145,12 @@ final class HuggingFaceConfig {
   }
 
   /** A text, empty where it is absent. */
-  String text(String key) {
+  public String text(String key) {
     return root.path(key).asText("");
   }
 
   /** One of the names that we have a part for. */
-  <T> T choice(String key, String otherwise, Map<String, T> known) {
+  public <T> T choice(String key, String otherwise, Map<String, T> known) {
     String name = has(key) ? root.get(key).asText("") : otherwise;
     T part = known.get(name);
     if (part == null) {
@@ -160,21 +161,21 @@ final class HuggingFaceConfig {
   }
 
   /** A switch for a part that we do not have. */
-  void requireOff(String key, String part) {
+  public void requireOff(String key, String part) {
     if (flag(key, false)) {
       throw refused(key, part + " is not supported");
     }
   }
 
   /** A key whose presence means a part that we do not have. */
-  void requireAbsent(String key, String part) {
+  public void requireAbsent(String key, String part) {
     if (has(key)) {
       throw refused(key, part + " is not supported");
     }
   }
 
   /** A group of keys, empty if it is absent. */
-  Group group(String key) {
+  public Group group(String key) {
     if (has(key) && !root.get(key).isObject()) {
       throw refused(key, "a group of keys is needed");
     }
@@ -188,21 +189,21 @@ final class HuggingFaceConfig {
    * @param name its key
    * @param node what it holds
    */
-  record Group(HuggingFaceConfig config, String name, JsonNode node) {
-    String text(String key, String otherwise) {
+  public record Group(HuggingFaceConfig config, String name, JsonNode node) {
+    public String text(String key, String otherwise) {
       return node.hasNonNull(key) ? node.get(key).asText("") : otherwise;
     }
 
-    double number(String key, double otherwise) {
+    public double number(String key, double otherwise) {
       return config.number(node, name + ".", key, otherwise);
     }
 
-    RuntimeException refused(String key, String why) {
+    public RuntimeException refused(String key, String why) {
       return config.refused(name + "." + key, node.path(key), why);
     }
   }
 
-  RuntimeException refused(String key, String why) {
+  public RuntimeException refused(String key, String why) {
     return refused(key, root.path(key), why);
   }
 

@@ -1,6 +1,7 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.pretrained.PretrainedModel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,7 +17,7 @@ import java.util.zip.ZipFile;
  * are unpacked to a private directory, since tensors are read from where they lie, which packed
  * bytes do not allow; the directory is gone when this is closed.
  */
-final class ModelArchive implements AutoCloseable {
+public final class ModelArchive implements AutoCloseable {
   private static final long MAX_MODEL_BYTES = Integer.MAX_VALUE;
   private static final long MAX_TOKENIZER_BYTES = 32 << 20;
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -37,7 +38,7 @@ final class ModelArchive implements AutoCloseable {
    * @throws io.tributary.common.config.UserErrorException when it is none, or has not exactly one
    *     model and tokenizer
    */
-  static ModelArchive open(Path jar) {
+  public static ModelArchive open(Path jar) {
     ModelArchive archive = null;
     try (ZipFile zip = new ZipFile(jar.toFile())) {
       ZipEntry model = only(jar, zip, ".onnx", MAX_MODEL_BYTES);
@@ -60,18 +61,18 @@ final class ModelArchive implements AutoCloseable {
   }
 
   /** A refusal of an unpacked file, in terms of the jar that the user named. */
-  UserErrorException ofJar(Path jar, UserErrorException refusal) {
+  public UserErrorException ofJar(Path jar, UserErrorException refusal) {
     return new UserErrorException(
         refusal.kind(),
         refusal.getMessage().replace(directory.toString(), jar.toString()),
         refusal);
   }
 
-  Path model() {
+  public Path model() {
     return model;
   }
 
-  Path tokenizer() {
+  public Path tokenizer() {
     return tokenizer;
   }
 

@@ -1,12 +1,12 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.training.pretrained.OnnxGraph.Node;
-import io.tributary.training.pretrained.TensorFile.StoredTensor;
-import io.tributary.training.pretrained.TensorFile.StoredTensor.NumberType;
+import io.tributary.training.pretrained.internal.formats.OnnxGraph.Node;
+import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor;
+import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor.NumberType;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,14 +30,14 @@ import java.util.Map;
  * @param tensors the initializers; closing it closes the file
  * @param graph who uses them
  */
-record OnnxFile(TensorFile tensors, OnnxGraph graph) implements AutoCloseable {
+public record OnnxFile(TensorFile tensors, OnnxGraph graph) implements AutoCloseable {
 
   /**
    * Scans a file.
    *
    * @throws UserErrorException naming the file and what is wrong with it
    */
-  static OnnxFile open(Path path) {
+  public static OnnxFile open(Path path) {
     if (!Files.isRegularFile(path)) {
       throw Malformed.file(path, "is not a file");
     }

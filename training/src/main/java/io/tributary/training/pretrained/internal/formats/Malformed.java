@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -6,34 +6,34 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 
 /** The one way in which this package refuses a file: its name, what is wrong, what to do. */
-final class Malformed {
+public final class Malformed {
   private static final int MAX_NAME = 120;
 
   private Malformed() {}
 
   /** The file is not what it should be. */
-  static UserErrorException file(Path file, String what) {
+  public static UserErrorException file(Path file, String what) {
     return file(file, what, null);
   }
 
   /** The file is not what it should be, which something else noticed. */
-  static UserErrorException file(Path file, String what, Throwable cause) {
+  public static UserErrorException file(Path file, String what, Throwable cause) {
     return new UserErrorException(
         UserErrorException.Kind.FAILED, file + ": " + what + ": fetch the file again", cause);
   }
 
   /** The file is whole but asks for a part that this program does not have. */
-  static UserErrorException unsupported(Path file, String what) {
+  public static UserErrorException unsupported(Path file, String what) {
     return new UserErrorException(UserErrorException.Kind.FAILED, file + ": " + what);
   }
 
   /** A name from a file as a message may show it: short and printable. */
-  static String shown(String name) {
+  public static String shown(String name) {
     return OneLine.of(name, MAX_NAME);
   }
 
   /** Blames a value that is out of bounds on the file that states it. */
-  static <T> T checked(Path described, Supplier<T> reading) {
+  public static <T> T checked(Path described, Supplier<T> reading) {
     try {
       return reading.get();
     } catch (IllegalArgumentException e) {

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ import java.util.Optional;
  * linear layers into tensors without names ({@code onnx::MatMul_787}); what they are follows from
  * where the graph uses them, so that no import depends on the order of a file.
  */
-final class OnnxGraph {
+public final class OnnxGraph {
   private final Map<String, Node> producers = new HashMap<>();
   private final Map<String, List<Node>> consumers = new HashMap<>();
   private final Map<String, ByteBuffer> constants;
@@ -32,19 +32,19 @@ final class OnnxGraph {
   }
 
   /** The operation that makes a tensor; none makes an initializer or an input of the graph. */
-  Optional<Node> producer(String tensor) {
+  public Optional<Node> producer(String tensor) {
     return Optional.ofNullable(producers.get(tensor));
   }
 
   /** The operations that take a tensor, of one kind. */
-  List<Node> consumers(String tensor, String operation) {
+  public List<Node> consumers(String tensor, String operation) {
     return consumers.getOrDefault(tensor, List.of()).stream()
         .filter(node -> node.operation().equals(operation))
         .toList();
   }
 
   /** All operations of a kind. */
-  List<Node> nodes(String operation) {
+  public List<Node> nodes(String operation) {
     return producers.values().stream()
         .distinct()
         .filter(node -> node.operation().equals(operation))
@@ -52,14 +52,14 @@ final class OnnxGraph {
   }
 
   /** The one number of a constant of a type, if it is one. */
-  Optional<Long> integer(String tensor) {
+  public Optional<Long> integer(String tensor) {
     return Optional.ofNullable(constants.get(tensor))
         .filter(bytes -> bytes.remaining() == Long.BYTES)
         .map(bytes -> bytes.getLong(0));
   }
 
   /** The one number of a constant of single precision, if it is one. */
-  Optional<Float> single(String tensor) {
+  public Optional<Float> single(String tensor) {
     return Optional.ofNullable(constants.get(tensor))
         .filter(bytes -> bytes.remaining() == Float.BYTES)
         .map(bytes -> bytes.getFloat(0));
@@ -71,7 +71,7 @@ final class OnnxGraph {
    *
    * @return the matrix's name, if exactly that stands in the graph
    */
-  Optional<String> matrixOfBias(String bias) {
+  public Optional<String> matrixOfBias(String bias) {
     List<Node> sums = consumers(bias, "Add");
     if (sums.size() != 1 || sums.get(0).inputs().size() != 2) {
       return Optional.empty();
@@ -90,8 +90,8 @@ final class OnnxGraph {
    * @param inputs names of tensors, in order
    * @param outputs names of tensors, in order
    */
-  record Node(String operation, List<String> inputs, List<String> outputs) {
-    Node {
+  public record Node(String operation, List<String> inputs, List<String> outputs) {
+    public Node {
       inputs = List.copyOf(inputs);
       outputs = List.copyOf(outputs);
     }

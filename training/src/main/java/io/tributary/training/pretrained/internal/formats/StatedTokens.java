@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.training.tokens.SpecialTokens;
@@ -13,11 +13,11 @@ import java.util.stream.Stream;
  * The special tokens that a model's own files state. Their usual names are only the fallback: a
  * chat model ends with another token than its tokenizer suggests.
  */
-final class StatedTokens {
+public final class StatedTokens {
   private StatedTokens() {}
 
   /** The text of the token for a role such as {@code eos}. */
-  static Optional<String> text(SourceFiles files, String role) {
+  public static Optional<String> text(SourceFiles files, String role) {
     return Stream.of(SourceFiles.TOKENIZER_CONFIG, "special_tokens_map.json")
         .map(name -> files.json(name).keys().path(role + "_token"))
         .map(token -> token.isObject() ? token.path("content") : token)
@@ -27,7 +27,7 @@ final class StatedTokens {
   }
 
   /** The ids for a role, the tokenizer's first. */
-  static List<Integer> ids(SourceFiles files, TokenizerFile tokenizer, String role) {
+  public static List<Integer> ids(SourceFiles files, TokenizerFile tokenizer, String role) {
     List<Integer> ids = new ArrayList<>();
     text(files, role)
         .ifPresent(
@@ -53,14 +53,14 @@ final class StatedTokens {
   }
 
   /** The checked tokenizer, with the stated tokens in place of the guessed ones. */
-  static TokenizerFile tokenizer(SourceFiles files) {
+  public static TokenizerFile tokenizer(SourceFiles files) {
     return tokenizer(
         files,
         TokenizerFile.of(files.path(SourceFiles.TOKENIZER), files.read(SourceFiles.TOKENIZER)));
   }
 
   /** The same of a tokenizer that has been read. */
-  static TokenizerFile tokenizer(SourceFiles files, TokenizerFile file) {
+  public static TokenizerFile tokenizer(SourceFiles files, TokenizerFile file) {
     BiFunction<String, Integer, Integer> stated =
         (role, guess) -> ids(files, file, role).stream().findFirst().orElse(guess);
     SpecialTokens named = file.special();

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -7,8 +7,8 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.training.pretrained.TensorFile.StoredTensor;
-import io.tributary.training.pretrained.TensorFile.StoredTensor.NumberType;
+import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor;
+import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor.NumberType;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,7 +29,7 @@ import java.util.Map;
  * tensor must have exactly the bytes of its shape and type, and all of them together must cover the
  * data without gap or overlap, as the format demands. Format: the safetensors README.
  */
-final class SafetensorsFile {
+public final class SafetensorsFile {
   /** Most bytes of a header; those of models with 70 billion parameters have a tenth of it. */
   static final int MAX_HEADER_BYTES = 8 << 20;
 
@@ -87,7 +87,7 @@ final class SafetensorsFile {
    *
    * @throws UserErrorException naming the file and what is wrong with it
    */
-  static TensorFile open(Path path) {
+  public static TensorFile open(Path path) {
     return open(path, 0, Long.MAX_VALUE);
   }
 

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import io.tributary.common.tensor.Float16;
 import io.tributary.training.kernels.Simd;
@@ -22,7 +22,7 @@ import java.util.Optional;
  * find where the tensors lie, and this reads them, one buffer of {@value #BUFFER_BYTES} bytes at a
  * time, to where they are wanted. The file itself is never held in memory.
  */
-final class TensorFile implements AutoCloseable {
+public final class TensorFile implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 * 1024;
 
   private final Path path;
@@ -41,7 +41,7 @@ final class TensorFile implements AutoCloseable {
   }
 
   /** One without tensors. */
-  TensorFile(Path path) {
+  public TensorFile(Path path) {
     this.path = path;
     this.tensors = new LinkedHashMap<>();
   }
@@ -60,13 +60,13 @@ final class TensorFile implements AutoCloseable {
   }
 
   /** From now on a tensor has another name. */
-  void rename(String name, String other) {
+  public void rename(String name, String other) {
     tensors.put(other, tensors.remove(name));
     channelOf.put(other, channelOf.remove(name));
   }
 
   /** Reads some values of a tensor, in the order of the file. */
-  void readValues(String name, long first, float[] into, int count) {
+  public void readValues(String name, long first, float[] into, int count) {
     StoredTensor tensor = require(name);
     Objects.checkFromIndexSize(first, count, tensor.size());
     if (!readInBulk(name, tensor, first, into, count)) {
@@ -97,17 +97,17 @@ final class TensorFile implements AutoCloseable {
     return Double.isFinite(Simd.KERNELS.sum(into, count));
   }
 
-  Path path() {
+  public Path path() {
     return path;
   }
 
   /** All tensors by name, in the order of the file's list. */
-  Map<String, StoredTensor> tensors() {
+  public Map<String, StoredTensor> tensors() {
     return tensors;
   }
 
   /** The shape of a tensor, if there is one of that name. */
-  Optional<List<Long>> shape(String name) {
+  public Optional<List<Long>> shape(String name) {
     return Optional.ofNullable(tensors.get(name)).map(StoredTensor::shape);
   }
 
@@ -118,7 +118,7 @@ final class TensorFile implements AutoCloseable {
    * @throws io.tributary.common.config.UserErrorException when it is missing, of another shape, or
    *     of a type that is not floating
    */
-  StoredTensor require(String name, List<Long> shape) {
+  public StoredTensor require(String name, List<Long> shape) {
     StoredTensor tensor = require(name);
     if (!tensor.shape().equals(shape)) {
       throw wrongShape(name, tensor, "must have " + shape);
@@ -131,7 +131,7 @@ final class TensorFile implements AutoCloseable {
    *
    * @throws io.tributary.common.config.UserErrorException as {@link #require(String, List)}
    */
-  StoredTensor requireRows(String name, int rows, int columns) {
+  public StoredTensor requireRows(String name, int rows, int columns) {
     StoredTensor tensor = require(name);
     List<Long> shape = tensor.shape();
     if (shape.size() != 2 || shape.get(0) < rows || shape.get(1) != columns) {
@@ -147,7 +147,7 @@ final class TensorFile implements AutoCloseable {
    * @throws io.tributary.common.config.UserErrorException as {@link #require(String, List)}, and
    *     when it holds a value that is not finite, or cannot be read
    */
-  void read(String name, List<Long> shape, float[] target, Placement where) {
+  public void read(String name, List<Long> shape, float[] target, Placement where) {
     StoredTensor tensor = require(name, shape);
     if (tensor.size() != where.size()) {
       throw new IllegalArgumentException(name + " has " + shape + " but goes to " + where);
@@ -161,7 +161,7 @@ final class TensorFile implements AutoCloseable {
    * @param where its rows are read, its columns must be all
    * @throws io.tributary.common.config.UserErrorException as {@link #read}
    */
-  void readRows(String name, float[] target, Placement where) {
+  public void readRows(String name, float[] target, Placement where) {
     copy(name, requireRows(name, where.rows(), where.columns()), 0, target, where);
   }
 
@@ -249,13 +249,13 @@ final class TensorFile implements AutoCloseable {
    * @param shape dimensions; none for a single number
    * @param offset its first byte in the file
    */
-  record StoredTensor(NumberType type, String typeName, List<Long> shape, long offset) {
-    StoredTensor {
+  public record StoredTensor(NumberType type, String typeName, List<Long> shape, long offset) {
+    public StoredTensor {
       shape = List.copyOf(shape);
     }
 
     /** Number of values; the readers have checked that the bytes fit into the file. */
-    long size() {
+    public long size() {
       long size = 1;
       for (long dimension : shape) {
         size *= dimension;
@@ -284,7 +284,7 @@ final class TensorFile implements AutoCloseable {
      * How a file of weights stores a number. Files also hold tensors that are no weights (position
      * ids, causal masks), so every type has its size; only the three floating ones are ever read.
      */
-    enum NumberType {
+    public enum NumberType {
       /** IEEE 754 single precision. */
       FLOAT32(4, true),
       /** IEEE 754 half precision: 5 bits of exponent, 10 of fraction. */
@@ -314,7 +314,7 @@ final class TensorFile implements AutoCloseable {
       }
 
       /** Whether {@link #at} gives its value. */
-      boolean readable() {
+      public boolean readable() {
         return readable;
       }
 

@@ -1,11 +1,13 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.formats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.mapping.Placement;
-import io.tributary.training.pretrained.TensorFile.StoredTensor;
+import io.tributary.training.pretrained.Mutation;
+import io.tributary.training.pretrained.OnnxWriter;
+import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
