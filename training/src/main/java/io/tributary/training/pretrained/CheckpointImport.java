@@ -10,6 +10,8 @@ import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.pretrained.internal.families.Families;
+import io.tributary.training.pretrained.internal.families.ImportChoices;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,8 @@ package io.tributary.training.pretrained;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.pretrained.internal.families.Families;
+import io.tributary.training.pretrained.internal.families.PartList;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.tributary.training.pretrained;
 
+import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.Arrays;

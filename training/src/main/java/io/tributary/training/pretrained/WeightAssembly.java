@@ -6,6 +6,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.mapping.Placement;
 import io.tributary.training.mapping.TensorMapping;
+import io.tributary.training.pretrained.internal.families.ModelKind;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /** Small Hugging Face directories with random weights, by the names that the library gives them. */
-final class HuggingFaceFiles {
-  static final String BERT =
+public final class HuggingFaceFiles {
+  public static final String BERT =
       """
       {"model_type":"bert","vocab_size":9,"hidden_size":8,"num_hidden_layers":2,
        "num_attention_heads":2,"intermediate_size":12,"max_position_embeddings":10,
@@ -22,7 +22,7 @@ final class HuggingFaceFiles {
       {"model_type":"gpt2","vocab_size":9,"n_embd":8,"n_layer":2,"n_head":2,"n_positions":10,
        "activation_function":"gelu_new","layer_norm_epsilon":1e-5}
       """;
-  static final String LLAMA =
+  public static final String LLAMA =
       """
       {"model_type":"llama","vocab_size":9,"hidden_size":16,"num_hidden_layers":2,
        "num_attention_heads":4,"num_key_value_heads":2,"intermediate_size":12,
@@ -71,7 +71,7 @@ final class HuggingFaceFiles {
     return values.get(name)[index];
   }
 
-  Path write(Path directory, String config) throws IOException {
+  public Path write(Path directory, String config) throws IOException {
     Files.createDirectories(directory);
     SafetensorsWriter weights = new SafetensorsWriter();
     shapes.forEach((name, shape) -> weights.floats(name, shape, values.get(name)));
@@ -81,7 +81,7 @@ final class HuggingFaceFiles {
     return directory;
   }
 
-  static HuggingFaceFiles bert(String prefix, String gain, String bias) {
+  public static HuggingFaceFiles bert(String prefix, String gain, String bias) {
     HuggingFaceFiles files =
         new HuggingFaceFiles()
             .with(prefix + "embeddings.word_embeddings.weight", 9, 8)
@@ -125,7 +125,7 @@ final class HuggingFaceFiles {
     return files.with(prefix + "ln_f.weight", 8).with(prefix + "ln_f.bias", 8);
   }
 
-  static HuggingFaceFiles llama() {
+  public static HuggingFaceFiles llama() {
     HuggingFaceFiles files = new HuggingFaceFiles().with("model.embed_tokens.weight", 9, 16);
     for (int layer = 0; layer < 2; layer++) {
       String name = "model.layers." + layer + ".";

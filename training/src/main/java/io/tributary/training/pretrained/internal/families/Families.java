@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import io.tributary.training.pretrained.Checkpoint.Family;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
@@ -8,31 +8,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds a checkpoint's family, and says what several families have in common. */
-final class Families {
+public final class Families {
 
   private static final Map<String, Family> FAMILIES =
       Stream.of(Family.values()).collect(Collectors.toMap(Family::modelType, family -> family));
 
   private Families() {}
 
-  static boolean isNative(HuggingFaceConfig config) {
+  public static boolean isNative(HuggingFaceConfig config) {
     return FAMILIES.containsKey(config.text("model_type"));
   }
 
-  static Family of(HuggingFaceConfig config) {
+  public static Family of(HuggingFaceConfig config) {
     return config.choice("model_type", "", FAMILIES);
   }
 
-  static boolean isEncoder(Family family) {
+  public static boolean isEncoder(Family family) {
     return family != Family.GPT2 && !isLikeLlama(family);
   }
 
-  static boolean isLikeLlama(Family family) {
+  public static boolean isLikeLlama(Family family) {
     return family == Family.LLAMA || family == Family.QWEN2 || family == Family.QWEN3;
   }
 
   /** Where the backbone's names begin; a model that was saved without a head has no prefix. */
-  static String prefixIn(Family family, TensorFile file) {
+  public static String prefixIn(Family family, TensorFile file) {
     String prefix = family.inClass("");
     return file.tensors().keySet().stream().anyMatch(name -> name.startsWith(prefix)) ? prefix : "";
   }

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
@@ -7,6 +7,7 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.Gpt2Tensors;
 import io.tributary.training.mapping.TensorMapping;
+import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.Map;
@@ -15,7 +16,7 @@ import java.util.Map;
  * GPT-2 (Radford et al., 2019), which our default decoder is: its matrices are stored (in, out),
  * and its queries, keys and values are one already.
  */
-final class Gpt2Kind implements ModelKind {
+public final class Gpt2Kind implements ModelKind {
   private static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
       Map.of(
           "gelu_new", FeedForwardRules.Kind.GELU,
@@ -26,7 +27,7 @@ final class Gpt2Kind implements ModelKind {
   private final String prefix;
   private final boolean tied;
 
-  Gpt2Kind(HuggingFaceConfig config, TensorFile file) {
+  public Gpt2Kind(HuggingFaceConfig config, TensorFile file) {
     this.config = config;
     this.prefix =
         file.tensors().containsKey(Gpt2Tensors.PREFIX + "wte.weight") ? Gpt2Tensors.PREFIX : "";

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
@@ -14,21 +14,21 @@ import java.util.Map;
 import java.util.Set;
 
 /** Writes down what a family's table says, and holds it against the shapes in a checkpoint. */
-final class PartList implements TensorMapping {
+public final class PartList implements TensorMapping {
   private final TransformerConfig model;
   private final Layout layout;
   private final TensorFile file;
   private final List<Part> parts = new ArrayList<>();
   private final Set<String> ignored = new HashSet<>();
 
-  PartList(TransformerConfig model, TensorFile file) {
+  public PartList(TransformerConfig model, TensorFile file) {
     this.model = model;
     this.layout = model.wholeLayout();
     this.file = file;
   }
 
   /** The file's weights that have no place in the model, and are no copy, mask or index. */
-  List<String> unused() {
+  public List<String> unused() {
     return file.tensors().entrySet().stream()
         .filter(tensor -> tensor.getValue().type().readable())
         .filter(tensor -> List.of(1, 2).contains(tensor.getValue().shape().size()))
@@ -46,7 +46,7 @@ final class PartList implements TensorMapping {
     ignored.add(theirs);
   }
 
-  List<Part> parts() {
+  public List<Part> parts() {
     return List.copyOf(parts);
   }
 
@@ -80,7 +80,7 @@ final class PartList implements TensorMapping {
   }
 
   /** A layer of the head, as far as the model has it. */
-  void linearIfThere(String theirs, String ours) {
+  public void linearIfThere(String theirs, String ours) {
     layout
         .find(ModelTensors.weight(ours))
         .ifPresent(weight -> matrix(theirs + ".weight", weight.name(), true));

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import io.tributary.common.model.AttentionRules;
 import io.tributary.common.model.BaseVariant;
@@ -9,6 +9,8 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.LlamaTensors;
 import io.tributary.training.mapping.TensorMapping;
+import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.Map;
 
@@ -17,13 +19,13 @@ import java.util.Map;
  * values shared by groups of heads, SwiGLU, no biases. Qwen2 has biases on queries, keys and
  * values, and Qwen3 a norm on queries and keys. {@link LlamaTensors} says which tensor goes where.
  */
-final class LlamaKind implements ModelKind {
+public final class LlamaKind implements ModelKind {
   private final HuggingFaceConfig config;
   private final boolean tied;
   private final RotaryKeys rotary;
   private final BaseVariant variant;
 
-  LlamaKind(HuggingFaceConfig config) {
+  public LlamaKind(HuggingFaceConfig config) {
     this.config = config;
     this.tied = config.flag("tie_word_embeddings", false);
     config.choice("hidden_act", "silu", Map.of("silu", true));

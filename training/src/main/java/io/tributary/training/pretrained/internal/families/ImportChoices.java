@@ -1,9 +1,10 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import io.tributary.common.model.HeadRules;
+import io.tributary.training.pretrained.ImportOptions;
 
 /** Applies {@link ImportOptions} to what a checkpoint has. */
-final class ImportChoices {
+public final class ImportChoices {
   private ImportChoices() {}
 
   /** The head asked for, or the one given. */
@@ -22,7 +23,7 @@ final class ImportChoices {
    *
    * @param positions that the model was trained for
    */
-  static int contextOf(ImportOptions options, int positions) {
+  public static int contextOf(ImportOptions options, int positions) {
     if (options.contextLength() != null && options.contextLength() > positions) {
       throw new IllegalArgumentException(
           "the context length is "

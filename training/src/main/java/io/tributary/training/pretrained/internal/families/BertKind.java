@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.FeedForwardRules;
@@ -9,6 +9,8 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.BertTensors;
 import io.tributary.training.mapping.TensorMapping;
+import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.OnnxFile;
@@ -22,9 +24,9 @@ import java.util.Optional;
  * BERT (Devlin et al., 2019): learned positions, a norm after the embeddings and after each
  * sublayer. {@link BertTensors} says which tensor goes where.
  *
- * <p>RoBERTa, XLM-R and DistilBERT have the same blocks. Their heads are {@link StoredHeads}.
+ * <p>RoBERTa, XLM-R and DistilBERT have the same blocks. Their heads are {@code StoredHeads}.
  */
-final class BertKind implements ModelKind {
+public final class BertKind implements ModelKind {
   private static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
       Map.of(
           "gelu", FeedForwardRules.Kind.GELU_ERF,
@@ -64,7 +66,7 @@ final class BertKind implements ModelKind {
   }
 
   /** From {@code config.json} of an encoder. */
-  static ModelKind of(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
+  public static ModelKind of(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
     config.choice("position_embedding_type", "absolute", Map.of("absolute", true));
     config.requireOff("is_decoder", "a decoder of BERT's kind");
     config.requireOff("add_cross_attention", "cross-attention in BERT");
@@ -94,7 +96,7 @@ final class BertKind implements ModelKind {
    * From an ONNX file with BERT's names. Number of heads, epsilon and activation stand in its graph
    * only, and are read from there.
    */
-  static ModelKind of(OnnxFile onnx) {
+  public static ModelKind of(OnnxFile onnx) {
     TensorFile file = onnx.tensors();
     List<Long> words = matrix(file, "embeddings.word_embeddings.weight");
     List<Long> positions = matrix(file, "embeddings.position_embeddings.weight");

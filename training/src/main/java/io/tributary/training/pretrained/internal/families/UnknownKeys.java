@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * settings for training and generation, so not every such key can be refused: only one that is
  * switched on and is named after a part of the computation.
  */
-final class UnknownKeys {
+public final class UnknownKeys {
   static final String WHY =
       "this key is not known here, and may change what the model computes: choose another model, or remove the key if it has no effect";
 
@@ -33,7 +33,7 @@ final class UnknownKeys {
   private UnknownKeys() {}
 
   /** To be called once the model's parts have been read. */
-  static void refuse(HuggingFaceConfig config) {
+  public static void refuse(HuggingFaceConfig config) {
     for (Map.Entry<String, JsonNode> each : config.keys().properties()) {
       String key = each.getKey();
       if (!config.wasRead(key)

@@ -1,12 +1,13 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.TensorMapping;
+import io.tributary.training.pretrained.ImportOptions;
 
 /** How the models of one family become ours: which parts they have, and which tensor goes where. */
-interface ModelKind {
+public interface ModelKind {
   /**
    * The parts.
    *

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.model.PositionRules;

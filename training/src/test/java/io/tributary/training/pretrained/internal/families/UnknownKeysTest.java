@@ -1,9 +1,13 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.families;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.HuggingFaceFiles;
+import io.tributary.training.pretrained.ImportOptions;
+import io.tributary.training.pretrained.PretrainedImport;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
