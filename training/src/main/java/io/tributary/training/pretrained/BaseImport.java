@@ -13,6 +13,7 @@ import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.StatedTokens;
+import io.tributary.training.pretrained.internal.heads.TaskHead;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -10,6 +10,7 @@ import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.internal.heads.TaskHead;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -13,6 +13,8 @@ import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.ImportChoices;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.internal.heads.StatedClasses;
+import io.tributary.training.pretrained.internal.heads.TaskHead;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

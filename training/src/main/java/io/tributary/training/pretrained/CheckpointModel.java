@@ -19,6 +19,9 @@ import io.tributary.training.pretrained.internal.families.UnknownKeys;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.internal.heads.StoredHeads;
+import io.tributary.training.pretrained.internal.heads.TaskHead;
+import io.tributary.training.pretrained.internal.heads.TiedHead;
 import java.util.List;
 import java.util.function.Supplier;
 

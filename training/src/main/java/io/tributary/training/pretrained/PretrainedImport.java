@@ -17,6 +17,7 @@ import io.tributary.training.pretrained.internal.formats.ModelArchive;
 import io.tributary.training.pretrained.internal.formats.OnnxFile;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.internal.heads.StatedClasses;
 import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;

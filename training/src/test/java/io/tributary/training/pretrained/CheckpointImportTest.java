@@ -16,6 +16,7 @@ import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.internal.heads.TaskHead;
 import java.io.IOException;
 import java.nio.FloatBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,6 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.heads;
 
+import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
@@ -9,13 +10,13 @@ import java.util.Arrays;
  * Makes a checkpoint that says "tied" true to its tensors: it may hold a different head all the
  * same, or hold the tied matrix only as the head.
  */
-final class TiedHead {
+public final class TiedHead {
   static final String KEY = "tie_word_embeddings";
   private static final int PIECE = 1 << 16;
 
   private TiedHead() {}
 
-  static void settle(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
+  public static void settle(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
     boolean gpt2 = family == Checkpoint.Family.GPT2;
     String head = HeadNames.of(family).vocabulary() + ".weight";
     if (!config.flag(KEY, gpt2 || Families.isEncoder(family))

@@ -1,4 +1,6 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.heads;
+
+import io.tributary.training.pretrained.Checkpoint;
 
 /**
  * How transformers calls the modules of a family's heads.

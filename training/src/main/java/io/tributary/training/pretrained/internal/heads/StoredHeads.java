@@ -1,8 +1,9 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.heads;
 
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.PartList;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
@@ -11,13 +12,13 @@ import java.util.List;
 import java.util.Optional;
 
 /** The heads that a checkpoint has tensors for, and where those go. */
-final class StoredHeads {
+public final class StoredHeads {
   private final HuggingFaceConfig config;
   private final TensorFile tensors;
   private final Checkpoint.Family family;
   private final HeadNames names;
 
-  StoredHeads(HuggingFaceConfig config, TensorFile tensors, Checkpoint.Family family) {
+  public StoredHeads(HuggingFaceConfig config, TensorFile tensors, Checkpoint.Family family) {
     this.config = config;
     this.tensors = tensors;
     this.family = family;
@@ -28,7 +29,7 @@ final class StoredHeads {
    * Its trained head of texts or tokens. That follows {@code architectures}: language models have
    * stray labels too.
    */
-  Optional<TaskHead> trained() {
+  public Optional<TaskHead> trained() {
     return tensors
         .shape(
             (TaskHead.isOf(config, "ForTokenClassification") ? names.tagger() : names.classifier())
@@ -38,7 +39,7 @@ final class StoredHeads {
   }
 
   /** The head for a job's kind and classes; either may be null. */
-  TaskHead chosen(HeadRules.Kind kind, List<String> wanted) {
+  public TaskHead chosen(HeadRules.Kind kind, List<String> wanted) {
     if (kind == null
         && wanted == null
         && trained().isEmpty()
@@ -52,13 +53,13 @@ final class StoredHeads {
   }
 
   /** Whether it has that very head. */
-  boolean holds(TaskHead head) {
+  public boolean holds(TaskHead head) {
     return head.kind() == HeadRules.Kind.MASKED_LM
         ? hasMaskedHead()
         : trained().equals(Optional.of(head));
   }
 
-  boolean hasPooler() {
+  public boolean hasPooler() {
     return Families.isEncoder(family) && has(pooler() + ".weight");
   }
 
@@ -67,13 +68,13 @@ final class StoredHeads {
   }
 
   /** An encoder's head for masked tokens; without a trained one, the token embedding alone. */
-  HeadRules masked() {
+  public HeadRules masked() {
     return HeadRules.languageModel(
         HeadRules.Kind.MASKED_LM, !hasMaskedHead() || config.flag(TiedHead.KEY, true));
   }
 
   /** Tells the tensors of a model's head, but for a decoder's language model. */
-  void describe(TransformerConfig model, PartList to) {
+  public void describe(TransformerConfig model, PartList to) {
     if (!model.head().languageModel()) {
       to.linearIfThere(pooler(), ModelTensors.POOLER);
       to.linearIfThere(

@@ -1,5 +1,6 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.heads;
 
+import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.List;
 import java.util.Optional;
@@ -7,7 +8,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Reads the names of a classifier's classes from {@code id2label} of a {@code config.json}. */
-final class StatedClasses {
+public final class StatedClasses {
   private StatedClasses() {}
 
   /** The names in the order of the logits, with transformers' placeholder for a missing one. */
@@ -18,7 +19,7 @@ final class StatedClasses {
   }
 
   /** The same, unless all are placeholders. Names that do not fit the head are refused. */
-  static Optional<List<String>> stated(HuggingFaceConfig config, int count) {
+  public static Optional<List<String>> stated(HuggingFaceConfig config, int count) {
     List<String> names = of(config, count);
     if (IntStream.range(0, count).allMatch(id -> names.get(id).equals(placeholder(id)))) {
       return Optional.empty();
@@ -31,7 +32,7 @@ final class StatedClasses {
     return Optional.of(names);
   }
 
-  static String placeholder(int id) {
+  public static String placeholder(int id) {
     return "LABEL_" + id;
   }
 }

@@ -1,7 +1,8 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.heads;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.model.HeadRules;
+import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.List;
 import java.util.Optional;
@@ -12,14 +13,14 @@ import java.util.Set;
  *
  * @param classes null for a language model and for a number
  */
-record TaskHead(HeadRules.Kind kind, List<String> classes) {
+public record TaskHead(HeadRules.Kind kind, List<String> classes) {
   /**
    * The head for a job: the checkpoint's own, unless the job asks for something else.
    *
    * @param kind null if the job does not say
    * @param wanted the job's classes, or null
    */
-  static TaskHead chosen(
+  public static TaskHead chosen(
       HeadRules.Kind kind, List<String> wanted, Optional<TaskHead> trained, boolean encoder) {
     Optional<TaskHead> own =
         trained
@@ -48,7 +49,7 @@ record TaskHead(HeadRules.Kind kind, List<String> classes) {
   }
 
   /** The trained head that a {@code config.json} states, if any. */
-  static Optional<TaskHead> stated(HuggingFaceConfig config) {
+  public static Optional<TaskHead> stated(HuggingFaceConfig config) {
     // transformers leaves the default of two labels out.
     return stated(
         config,
@@ -88,11 +89,11 @@ record TaskHead(HeadRules.Kind kind, List<String> classes) {
   }
 
   /** Of a head that is no language model's. */
-  int logits() {
+  public int logits() {
     return classes == null ? 1 : classes.size();
   }
 
-  static BaseSource.Head forJob(
+  public static BaseSource.Head forJob(
       HuggingFaceConfig config, HeadRules.Kind kind, List<String> wanted) {
     Optional<TaskHead> own = stated(config);
     TaskHead head = chosen(kind, wanted, own, false);
