@@ -7,6 +7,8 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.training.pretrained.internal.bases.BaseCopies;
+import io.tributary.training.pretrained.internal.bases.BaseOutline;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.LlamaKind;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;

@@ -3,6 +3,7 @@ package io.tributary.training.pretrained;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
+import io.tributary.training.pretrained.internal.bases.BaseCopies;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;

@@ -8,6 +8,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.training.pretrained.internal.bases.CheckpointModel;
 import io.tributary.training.pretrained.internal.families.BertKind;
 import io.tributary.training.pretrained.internal.families.ModelKind;
 import io.tributary.training.pretrained.internal.families.UnknownKeys;

@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.bases;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * their {@link SourceFiles#stamp}. That saves only the reading of the source: every process still
  * verifies the cached file before it uses it.
  */
-final class BaseCopies {
+public final class BaseCopies {
   /** By their sources' fingerprints: a sweep resolves one model many times. */
   private static final Map<String, String> DIGESTS = new ConcurrentHashMap<>();
 
@@ -36,7 +36,7 @@ final class BaseCopies {
   private BaseCopies() {}
 
   /** The digest of the base model that the files pack into. Nothing is packed. */
-  static String digest(SourceFiles files) {
+  public static String digest(SourceFiles files) {
     return known(files).orElseGet(() -> measure(files));
   }
 
@@ -46,7 +46,7 @@ final class BaseCopies {
    * @param name of the model, for a message
    * @param beforePacking is run unless the cache has it already
    */
-  static synchronized String keep(SourceFiles files, String name, Runnable beforePacking) {
+  public static synchronized String keep(SourceFiles files, String name, Runnable beforePacking) {
     long bytes = files.packedBytes();
     // Only a file of the same length can be this model. If there is one, hashing may save a copy.
     Optional<String> digest = cacheHasLength(bytes) ? Optional.of(digest(files)) : Optional.empty();

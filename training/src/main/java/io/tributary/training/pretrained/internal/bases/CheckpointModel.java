@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.bases;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
@@ -9,6 +9,7 @@ import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.pretrained.Checkpoint.Family;
+import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.families.BertKind;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.Gpt2Kind;
@@ -29,7 +30,7 @@ import java.util.function.Supplier;
  * The model that a checkpoint's configuration and tensor names describe. It reads no weights, so it
  * also serves a {@link BaseOutline}.
  */
-final class CheckpointModel {
+public final class CheckpointModel {
 
   /** Until a job chooses. Not full: the weights of a large model fit no flat vector. */
   private static final TuningRules UNTUNED = TuningRules.lora(8, 16, "attention.input");
@@ -41,7 +42,8 @@ final class CheckpointModel {
   private final StoredHeads heads;
   private final ModelKind kind;
 
-  CheckpointModel(HuggingFaceConfig config, TensorFile tensors, Supplier<String> tokenizerDigest) {
+  public CheckpointModel(
+      HuggingFaceConfig config, TensorFile tensors, Supplier<String> tokenizerDigest) {
     this.config = config;
     this.tensors = tensors;
     this.tokenizerDigest = tokenizerDigest;
@@ -50,7 +52,7 @@ final class CheckpointModel {
     this.kind = kind(config, tensors);
   }
 
-  static ModelKind kind(HuggingFaceConfig config, TensorFile file) {
+  public static ModelKind kind(HuggingFaceConfig config, TensorFile file) {
     Family family = Families.of(config);
     if (Families.isLikeLlama(family) && Families.prefixIn(family, file).isEmpty()) {
       List.copyOf(file.tensors().keySet()).forEach(name -> file.rename(name, family.inClass(name)));
@@ -69,12 +71,12 @@ final class CheckpointModel {
                     : new Gpt2Kind(config, file));
   }
 
-  StoredHeads heads() {
+  public StoredHeads heads() {
     return heads;
   }
 
   /** Whether a model without a base can have its blocks. */
-  boolean isPlain() {
+  public boolean isPlain() {
     return kind.variant().equals(BaseVariant.PLAIN);
   }
 
@@ -84,7 +86,7 @@ final class CheckpointModel {
   }
 
   /** Most tokens that it reads at once. */
-  int positions() {
+  public int positions() {
     return Math.min(
         TransformerConfig.MAX_SIZE,
         config.size(family == Family.GPT2 ? "n_positions" : "max_position_embeddings")
@@ -92,7 +94,7 @@ final class CheckpointModel {
   }
 
   /** The model with a head and all its positions, over the file that {@code packed} names. */
-  TransformerConfig model(BaseModel packed, TaskHead head) {
+  public TransformerConfig model(BaseModel packed, TaskHead head) {
     BaseModel base = Kinds.with(packed, "variant", isPlain() ? null : kind.variant());
     base = Kinds.with(base, "pooler", heads.hasPooler());
     base = Kinds.with(base, "classifier", heads.holds(head));
@@ -120,7 +122,7 @@ final class CheckpointModel {
   }
 
   /** The same for a job's model, which may differ from it in tuning and a shorter context only. */
-  TransformerConfig whole(TransformerConfig tuned) {
+  public TransformerConfig whole(TransformerConfig tuned) {
     TransformerConfig whole = model(tuned.base(), tuned.head().kind(), tuned.head().classes());
     if (!tuned.variant().equals(kind.variant())
         || tuned.contextLength() > whole.contextLength()
@@ -138,7 +140,7 @@ final class CheckpointModel {
     return whole;
   }
 
-  PartList list(TransformerConfig whole) {
+  public PartList list(TransformerConfig whole) {
     PartList list = new PartList(whole, tensors);
     kind.fill(list, whole);
     heads.describe(whole, list);

@@ -1,10 +1,12 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.bases;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;

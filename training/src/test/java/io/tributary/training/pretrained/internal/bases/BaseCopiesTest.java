@@ -1,9 +1,11 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.bases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.TinyCheckpoints;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import java.io.IOException;
 import java.nio.file.Files;
