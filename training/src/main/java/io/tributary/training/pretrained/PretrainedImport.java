@@ -12,6 +12,8 @@ import io.tributary.training.pretrained.internal.bases.CheckpointModel;
 import io.tributary.training.pretrained.internal.families.BertKind;
 import io.tributary.training.pretrained.internal.families.ModelKind;
 import io.tributary.training.pretrained.internal.families.UnknownKeys;
+import io.tributary.training.pretrained.internal.flat.ClassifierFiles;
+import io.tributary.training.pretrained.internal.flat.WeightAssembly;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.ModelArchive;

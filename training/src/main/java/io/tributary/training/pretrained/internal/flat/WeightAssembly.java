@@ -1,4 +1,4 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.flat;
 
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
@@ -23,7 +23,7 @@ import java.util.Set;
  * <p>A rehearsal goes the same way and checks names, shapes and types without a vector: sizes that
  * a configuration only claims must not cost the memory of a model that is not there.
  */
-final class WeightAssembly implements TensorMapping {
+public final class WeightAssembly implements TensorMapping {
   private final TensorFile source;
   private final Layout layout;
   private final float[] weights;
@@ -37,12 +37,12 @@ final class WeightAssembly implements TensorMapping {
   }
 
   /** Checks that a kind finds all it reads in a file. */
-  static void rehearse(ModelKind kind, TensorFile source, TransformerConfig config) {
+  public static void rehearse(ModelKind kind, TensorFile source, TransformerConfig config) {
     kind.fill(new WeightAssembly(source, config.layout(), null), config);
   }
 
   /** Reads all that a kind reads of a file. */
-  static WeightAssembly of(ModelKind kind, TensorFile source, TransformerConfig config) {
+  public static WeightAssembly of(ModelKind kind, TensorFile source, TransformerConfig config) {
     Layout layout = config.layout();
     WeightAssembly assembly =
         new WeightAssembly(source, layout, new float[layout.parameterCount()]);
@@ -125,7 +125,7 @@ final class WeightAssembly implements TensorMapping {
   }
 
   /** Tensors of the file that went nowhere, by name, in its order. */
-  List<String> unused() {
+  public List<String> unused() {
     return source.tensors().keySet().stream().filter(name -> !used.contains(name)).toList();
   }
 
@@ -136,7 +136,7 @@ final class WeightAssembly implements TensorMapping {
    * @param fresh names of tensors that may be missing
    * @return names of those that were, and through {@link #weights} the values
    */
-  List<String> finish(long seed, Set<String> fresh) {
+  public List<String> finish(long seed, Set<String> fresh) {
     List<String> made = new ArrayList<>();
     for (TensorSpec tensor : layout.tensors()) {
       long values = written.getOrDefault(tensor.name(), 0L);
@@ -154,7 +154,7 @@ final class WeightAssembly implements TensorMapping {
     return made;
   }
 
-  float[] weights() {
+  public float[] weights() {
     return weights;
   }
 

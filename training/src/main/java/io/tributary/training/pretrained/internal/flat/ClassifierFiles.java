@@ -1,9 +1,10 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.flat;
 
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.mapping.Placement;
+import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
@@ -18,7 +19,7 @@ import java.util.Optional;
  * layout of the sentence-transformers library. A layer with an activation is another thing, and is
  * left where it is.
  */
-final class ClassifierFiles {
+public final class ClassifierFiles {
   private static final String SETTINGS = "config.json";
   private static final String IDENTITY = "torch.nn.modules.linear.Identity";
 
@@ -35,7 +36,7 @@ final class ClassifierFiles {
   }
 
   /** Finds a classifier in a directory. */
-  static Optional<ClassifierFiles> in(Path directory) {
+  public static Optional<ClassifierFiles> in(Path directory) {
     Path dense = directory.resolve("2_Dense");
     Path pooling = directory.resolve("1_Pooling").resolve(SETTINGS);
     if (!Files.exists(dense.resolve(SETTINGS)) || !Files.exists(pooling)) {
@@ -57,7 +58,7 @@ final class ClassifierFiles {
   }
 
   /** What is asked for when nothing else is: the head that stands here. */
-  ImportOptions in(ImportOptions options) {
+  public ImportOptions in(ImportOptions options) {
     return new ImportOptions(
         HeadRules.Kind.CLASSIFICATION,
         classes,
@@ -72,7 +73,7 @@ final class ClassifierFiles {
    *
    * @throws io.tributary.common.config.UserErrorException when it does not fit the encoder
    */
-  void fill(WeightAssembly to, TransformerConfig config) {
+  public void fill(WeightAssembly to, TransformerConfig config) {
     if (width != config.width()) {
       throw Malformed.unsupported(
           dense.resolve(SETTINGS),

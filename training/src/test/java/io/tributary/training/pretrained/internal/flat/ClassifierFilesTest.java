@@ -1,10 +1,15 @@
-package io.tributary.training.pretrained;
+package io.tributary.training.pretrained.internal.flat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules;
+import io.tributary.training.pretrained.HuggingFaceFiles;
+import io.tributary.training.pretrained.ImportOptions;
+import io.tributary.training.pretrained.PretrainedImport;
+import io.tributary.training.pretrained.PretrainedModel;
+import io.tributary.training.pretrained.SafetensorsWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
