@@ -25,7 +25,7 @@ public final class StatedClasses {
       return Optional.empty();
     }
     if (Set.copyOf(names).size() != count
-        || !ClassNames.keys(names, count).get("id2label").equals(config.group("id2label").node())) {
+        || !config.group("id2label").node().equals(ClassNames.keys(names, count).get("id2label"))) {
       throw config.refused(
           "id2label", "the head needs a name of its own for each id from 0 to " + (count - 1));
     }
