@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.common.model.ModelDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -193,5 +194,47 @@ class ModelImportCommandTest {
     Ran missing = run((Object[]) generate);
     assertThat(missing.exitCode()).isEqualTo(1);
     assertThat(missing.err()).contains("tokenizer.json is missing: give the model's");
+  }
+
+  @Test
+  void aNamedModelAlwaysGetsABaseWhereFromMakesAFlatOne() {
+    for (String options :
+        List.of("--seed 1", "--head causal-lm", "--head classification --classes 3")) {
+      Path based = directory.resolve("based " + options);
+      Path flat = directory.resolve("flat " + options);
+      for (List<?> words :
+          List.of(List.of(from, "--out", based), List.of("--from", from, "--out", flat))) {
+        Ran ran =
+            run(
+                Stream.of(List.of("model", "import"), words, List.of(options.split(" ", -1)))
+                    .flatMap(List::stream)
+                    .toArray());
+        assertThat(ran.exitCode()).as(ran.err()).isZero();
+      }
+      assertThat(new ModelDirectory(based).description().config().base()).as(options).isNotNull();
+      assertThat(new ModelDirectory(flat).description().config().base()).as(options).isNull();
+    }
+  }
+
+  @Test
+  void whatOnlyAFlatImportCanDoIsRefusedForANamedModel() throws IOException {
+    assertUsage("go with --from", from, "--freeze-embeddings");
+    assertUsage("go with --from", from, "--pooling", "mean");
+    assertUsage("or a jar by --from", Files.createFile(directory.resolve("model.onnx")));
+  }
+
+  @Test
+  void exactlyOneModelThatExistsMustBeNamed() {
+    assertUsage("MODEL is missing");
+    assertUsage("leave out one", from, "--from", from);
+    assertUsage("does not exist", directory.resolve("absent"));
+  }
+
+  private void assertUsage(String message, Object... words) {
+    Ran ran =
+        run(Stream.concat(Stream.of("model", "import", "--out", to), Stream.of(words)).toArray());
+    assertThat(ran.exitCode()).isEqualTo(2);
+    assertThat(ran.err()).contains(message);
+    assertThat(to).doesNotExist();
   }
 }

@@ -25,34 +25,36 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code tributary model import}: makes a model directory of pretrained weights. */
 @Command(
     name = "import",
     description = {
       "Make a model directory from pretrained weights.",
-      "It reads a Hugging Face model (BERT, DistilBERT, RoBERTa, XLM-R, GPT-2, Llama, Qwen) with its"
-          + " trained head, an ONNX file of a BERT model with its tokenizer.json beside it, or a"
-          + " jar with both. It also copies a model directory of Tributary's. See"
-          + " docs/reference/importing.md."
+      "It keeps a Hugging Face model (BERT, DistilBERT, RoBERTa, XLM-R, GPT-2, Llama, Qwen) unchanged"
+          + " as a base model, with its trained head. It also copies a model directory of"
+          + " Tributary's. See docs/reference/importing.md, also for ONNX files and --from."
     },
     footer = {
       "",
       "Examples:",
-      "  tributary model import --from dslim/bert-base-NER --out tagger",
-      "  tributary model import --from all-minilm-l6-v2.jar --out minilm",
-      "  tributary model import --from bert-base-uncased --head classification \\",
-      "    --classes 2 --context-length 128 --freeze-embeddings --out spam-classifier"
+      "  tributary model import dslim/bert-base-NER --out tagger",
+      "  tributary model import ./bert --head classification --classes 2 --out spam"
     })
 final class ModelImportCommand extends Verb {
   private static final int MAX_CONTEXT = 1 << 20;
 
-  @Option(
-      names = "--from",
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "MODEL",
       converter = ModelPath.class,
-      required = true,
-      description = "A directory, OWNER/MODEL on the hub, or a file that ends in .onnx or .jar.")
-  private Path from;
+      description = "A directory, or OWNER/MODEL on the hub. Required.")
+  private Path named;
+
+  /** Released jobs name the digest of what this makes, so it keeps choosing the form as it did. */
+  @Option(names = "--from", converter = ModelPath.class, hidden = true)
+  private Path flatSource;
 
   @Option(
       names = "--out",
@@ -70,10 +72,7 @@ final class ModelImportCommand extends Verb {
   @Option(names = "--classes", description = "The number of classes of a new head.")
   private Integer classes;
 
-  @Option(
-      names = "--pooling",
-      description =
-          "For --head classification: mean (of all tokens) or first (token). Default: mean.")
+  @Option(names = "--pooling", hidden = true)
   private HeadRules.Pooling pooling;
 
   @Option(
@@ -84,9 +83,7 @@ final class ModelImportCommand extends Verb {
               + ".")
   private Integer contextLength;
 
-  @Option(
-      names = "--freeze-embeddings",
-      description = "Mark token and position embeddings as not trained.")
+  @Option(names = "--freeze-embeddings", hidden = true)
   private boolean freezeEmbeddings;
 
   @Option(
@@ -98,18 +95,44 @@ final class ModelImportCommand extends Verb {
 
   @Override
   public Integer call() {
+    Usage.require(
+        named != null || flatSource != null,
+        "MODEL is missing: name a directory, or OWNER/MODEL on the hub");
+    Usage.require(
+        named == null || flatSource == null, "both MODEL and --from are given: leave out one");
+    Path from = named != null ? named : flatSource;
     if (contextLength != null) {
       Usage.requireRange("--context-length", contextLength, 1, MAX_CONTEXT);
     }
     ImportOptions options =
         new ImportOptions(head, classes, pooling, contextLength, freezeEmbeddings, seed);
     if (Files.exists(from.resolve(ModelDirectory.DESCRIPTION_FILE))) {
-      return takeOver(options);
+      return takeOver(from, options);
     }
-    CheckpointImport checkpoint = checkpoint();
-    if (checkpoint.isNeededFor(options)) {
-      return print(NewOutput.write(out, () -> checkpoint.write(out, options)), List.of());
+    if (flatSource != null) {
+      CheckpointImport checkpoint = checkpoint(from);
+      return checkpoint.isNeededFor(options)
+          ? withBase(checkpoint, options)
+          : flat(checkpoint, options);
     }
+    Usage.require(
+        pooling == null && !freezeEmbeddings,
+        "--pooling and --freeze-embeddings go with --from: see docs/reference/flat-import.md");
+    Usage.require(
+        !Files.isRegularFile(from),
+        from + " is a file: name the model's directory, or import an ONNX file or a jar by --from");
+    CheckpointImport checkpoint = checkpoint(from);
+    Usage.require(
+        Files.exists(checkpoint.from()),
+        from + " does not exist: name a directory, or OWNER/MODEL on the hub");
+    return withBase(checkpoint, options);
+  }
+
+  private int withBase(CheckpointImport checkpoint, ImportOptions options) {
+    return print(NewOutput.write(out, () -> checkpoint.write(out, options)), List.of());
+  }
+
+  private int flat(CheckpointImport checkpoint, ImportOptions options) {
     PretrainedModel model = PretrainedImport.read(checkpoint.from(), options);
     var unusedDigest = NewOutput.write(out, () -> model.write(out));
     if (head == null && contextLength == null) {
@@ -119,7 +142,7 @@ final class ModelImportCommand extends Verb {
   }
 
   /** The hub is asked only for OWNER/MODEL, and only if no directory is called OWNER. */
-  private CheckpointImport checkpoint() {
+  private static CheckpointImport checkpoint(Path from) {
     String name = from.toString().replace(File.separatorChar, '/');
     if (from.getNameCount() != 2
         || !Hub.isName(name)
@@ -146,13 +169,13 @@ final class ModelImportCommand extends Verb {
   private record Imported(ModelView.Summary model, List<String> madeAnew, List<String> leftOut) {}
 
   /** A model directory of Tributary's own, from another coordinator's home for example. */
-  private Integer takeOver(ImportOptions options) {
+  private Integer takeOver(Path from, ImportOptions options) {
     if (!options.equals(ImportOptions.DEFAULTS)) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           from
               + " is a model of Tributary's own and is taken as it is: leave out all options but"
-              + " --from, --out and --output");
+              + " --out and --output");
     }
     ModelDirectory source = new ModelDirectory(from);
     ModelDescription description = source.description();

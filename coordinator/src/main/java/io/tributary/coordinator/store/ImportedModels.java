@@ -132,7 +132,8 @@ public final class ImportedModels {
                         + directory
                         + " has that digest, nor is it the newest of a job of this home: put it"
                         + " there with tributary model import --out "
-                        + directory.resolve("NAME")));
+                        + directory.resolve("NAME")
+                        + " --from SOURCE"));
   }
 
   private static Optional<ModelDirectory> among(List<Path> candidates, String digest) {
