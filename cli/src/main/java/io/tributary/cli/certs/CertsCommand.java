@@ -1,6 +1,5 @@
 package io.tributary.cli.certs;
 
-
 import io.tributary.cli.Noun;
 import picocli.CommandLine.Command;
 
