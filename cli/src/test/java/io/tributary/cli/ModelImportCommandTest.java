@@ -203,7 +203,8 @@ class ModelImportCommandTest {
       Path based = directory.resolve("based " + options);
       Path flat = directory.resolve("flat " + options);
       for (List<?> words :
-          List.of(List.of(from, "--out", based), List.of("--from", from, "--out", flat))) {
+          List.of(
+              List.of("--model", from, "--out", based), List.of("--from", from, "--out", flat))) {
         Ran ran =
             run(
                 Stream.of(List.of("model", "import"), words, List.of(options.split(" ", -1)))
@@ -218,16 +219,16 @@ class ModelImportCommandTest {
 
   @Test
   void whatOnlyAFlatImportCanDoIsRefusedForANamedModel() throws IOException {
-    assertUsage("go with --from", from, "--freeze-embeddings");
-    assertUsage("go with --from", from, "--pooling", "mean");
-    assertUsage("or a jar by --from", Files.createFile(directory.resolve("model.onnx")));
+    assertUsage("go with --from", "--model", from, "--freeze-embeddings");
+    assertUsage("go with --from", "--model", from, "--pooling", "mean");
+    assertUsage("or a jar by --from", "--model", Files.createFile(directory.resolve("model.onnx")));
   }
 
   @Test
   void exactlyOneModelThatExistsMustBeNamed() {
-    assertUsage("MODEL is missing");
-    assertUsage("leave out one", from, "--from", from);
-    assertUsage("does not exist", directory.resolve("absent"));
+    assertUsage("--model is missing");
+    assertUsage("leave out one", "--model", from, "--from", from);
+    assertUsage("does not exist", "--model", directory.resolve("absent"));
   }
 
   private void assertUsage(String message, Object... words) {

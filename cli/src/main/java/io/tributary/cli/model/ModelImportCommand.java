@@ -25,7 +25,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code tributary model import}: makes a model directory of pretrained weights. */
 @Command(
@@ -39,14 +38,15 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Examples:",
-      "  tributary model import dslim/bert-base-NER --out tagger",
-      "  tributary model import ./bert --head classification --classes 2 --out spam"
+      "  tributary model import --model dslim/bert-base-NER --out tagger",
+      "  tributary model import --model bert --head classification --classes 2 \\",
+      "    --out spam-classifier"
     })
 final class ModelImportCommand extends Verb {
   private static final int MAX_CONTEXT = 1 << 20;
 
-  @Parameters(
-      arity = "0..1",
+  @Option(
+      names = "--model",
       paramLabel = "MODEL",
       converter = ModelPath.class,
       description = "A directory, or OWNER/MODEL on the hub. Required.")
@@ -97,9 +97,9 @@ final class ModelImportCommand extends Verb {
   public Integer call() {
     Usage.require(
         named != null || flatSource != null,
-        "MODEL is missing: name a directory, or OWNER/MODEL on the hub");
+        "--model is missing: name a directory, or OWNER/MODEL on the hub");
     Usage.require(
-        named == null || flatSource == null, "both MODEL and --from are given: leave out one");
+        named == null || flatSource == null, "both --model and --from are given: leave out one");
     Path from = named != null ? named : flatSource;
     if (contextLength != null) {
       Usage.requireRange("--context-length", contextLength, 1, MAX_CONTEXT);
