@@ -635,6 +635,8 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
+            <!-- The module training empties maven.compiler.release, on which this plugin would fail. -->
+            <release>17</release>
             <doclint>all,-missing</doclint>
             <failOnWarnings>true</failOnWarnings>
             <notimestamp>true</notimestamp>
