@@ -33,8 +33,7 @@ final class WorkbookCheck {
   private long lastStringUsed = -1;
   private long searches;
   private boolean styled;
-  private boolean calculatesOnLoad;
-  private boolean hasResults;
+  private boolean uncalculated;
 
   private WorkbookCheck() {}
 
@@ -64,9 +63,9 @@ final class WorkbookCheck {
     return styled;
   }
 
-  /** Whether its writer put 0 for each formula, and left the calculation to Excel. */
+  /** Whether its writer left the calculation to Excel, and so may have put 0 for any result. */
   boolean hasPlaceholders() {
-    return calculatesOnLoad && !hasResults;
+    return uncalculated;
   }
 
   private static void requireWorkbook(ZipFile zip) {
@@ -100,6 +99,7 @@ final class WorkbookCheck {
     private long bytesAtRow;
     private int arrayFormulas;
     private boolean sharedString;
+
     private boolean formula;
     private boolean number;
     private long column;
@@ -184,9 +184,11 @@ final class WorkbookCheck {
     private void outsideRows(XMLStreamReader xml) {
       switch (xml.getLocalName()) {
         case "styleSheet" -> styled = true;
-        case "calcPr" ->
-            calculatesOnLoad =
-                String.valueOf(xml.getAttributeValue(null, "fullCalcOnLoad")).matches("1|true");
+        case "calcPr", "sheetCalcPr" ->
+            uncalculated |=
+                String.valueOf(xml.getAttributeValue(null, "fullCalcOnLoad")).matches("1|true")
+                    || String.valueOf(xml.getAttributeValue(null, "calcCompleted"))
+                        .matches("0|false");
         case "workbook" -> {
           if (String.valueOf(xml.getNamespaceURI()).contains("purl.oclc.org")) {
             throw saveAs("a Strict Open XML workbook");
@@ -212,8 +214,9 @@ final class WorkbookCheck {
     private void value(String text) {
       FormatLimits.atMost(
           number ? text.length() : 0, FormatLimits.MAX_DIGITS, "digits in one number");
+      uncalculated |= formula && number && text.isEmpty(); // only a text can be empty
       if (!text.isEmpty()) {
-        hasResults |= formula && !text.equals("0");
+
         lastStringUsed =
             sharedString ? Math.max(lastStringUsed, Long.parseLong(text)) : lastStringUsed;
       }

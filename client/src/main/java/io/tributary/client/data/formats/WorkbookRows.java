@@ -98,8 +98,16 @@ final class WorkbookRows implements TypedRows {
     return Optional.of(Arrays.copyOf(values, width));
   }
 
+  private boolean lacksResult(Cell cell) {
+    String raw = cell.getRawValue();
+    return raw == null
+        || (placeholders
+            && (raw.isEmpty()
+                || (cell.getValue() instanceof BigDecimal result && result.signum() == 0)));
+  }
+
   private Object value(Cell cell) {
-    if (cell.getFormula() != null && (placeholders || cell.getRawValue() == null)) {
+    if (cell.getFormula() != null && lacksResult(cell)) {
       throw new RefusedTableException(
           "the formula in cell "
               + cell.getAddress()

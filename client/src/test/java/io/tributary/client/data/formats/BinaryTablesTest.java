@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -90,6 +92,33 @@ class BinaryTablesTest {
   }
 
   @Test
+  void shouldReadZeroAndEmptyTextAsResultsOnceAWorkbookIsCalculated() throws IOException {
+    assertThat(
+            lines(
+                calculated("<c r='A1' t='str'><f>x</f><v></v></c><c r='B1'><f>x</f><v>0</v></c>"),
+                null))
+        .containsExactly("|0");
+    assertRefused(
+        calculated("<c r='A1'><f>x</f><v>2</v></c><c r='B1'><f>x</f><v/></c>"),
+        "B1 was never calculated");
+  }
+
+  private Path calculated(String cells) throws IOException {
+    Path file = file(Files.readAllBytes(FILES.resolve("partly-calculated.xlsx")));
+    try (FileSystem zip = FileSystems.newFileSystem(file)) {
+      for (String name : List.of("xl/workbook.xml", "xl/worksheets/sheet1.xml")) {
+        Path part = zip.getPath(name);
+        Files.writeString(
+            part,
+            Files.readString(part)
+                .replace("fullCalcOnLoad=\"1\"", "")
+                .replaceFirst("<c .*</c>", cells));
+      }
+    }
+    return file;
+  }
+
+  @Test
   void shouldReadTheStatedSheet() throws IOException {
     assertThat(lines(FILES.resolve("years.xlsx"), "2024")).hasSize(4);
     assertThatThrownBy(() -> lines(FILES.resolve("years.xlsx"), "2025"))
@@ -100,6 +129,7 @@ class BinaryTablesTest {
   @CsvSource({
     "years.xlsx,data.sheet",
     "placeholder.xlsx,A1 was never calculated",
+    "partly-calculated.xlsx,B1 was never calculated",
     "uncalculated.xlsx,A1 was never calculated",
     "brotli.parquet,BROTLI",
     "table.sav,SPSS",
