@@ -54,7 +54,9 @@ class AnalysesAgainstRTest {
   @ParameterizedTest(name = "{index}")
   @MethodSource("regressions")
   void aRegressionIsThePooledFit(JsonNode r) throws IOException {
-    Regression fit = (Regression) findings(r.get("job").asText());
+    AnalysisState state = run(r.get("job").asText());
+    assertThat(state.header().failure()).isNull();
+    Regression fit = (Regression) state.result().orElseThrow().findings();
     assertThat(fit.rows().used()).isEqualTo(r.get("rows").asLong());
     assertThat(fit.terms()).hasSize(r.get("terms").size());
     for (int i = 0; i < fit.terms().size(); i++) {
@@ -70,6 +72,41 @@ class AnalysesAgainstRTest {
     assertThat(fit.tests()).hasSize(r.get("statistics").size());
     for (int i = 0; i < fit.tests().size(); i++) {
       assertNear(fit.tests().get(i).statistic(), r.get("statistics").get(i), 1e-6);
+    }
+    assertThat(fit.termTests()).hasSize(r.get("joint").size());
+    for (int i = 0; i < fit.termTests().size(); i++) {
+      assertNear(fit.termTests().get(i).statistic(), r.get("joint").get(i), 1e-6);
+    }
+    assertThat(fit.proportionalHazards()).hasSize(r.path("hazards").size());
+    for (int i = 0; i < fit.proportionalHazards().size(); i++) {
+      assertNear(
+          fit.proportionalHazards().get(i).statistic(), r.get("hazards").get(i).get(0), 1e-6);
+      assertNear(fit.proportionalHazards().get(i).p(), r.get("hazards").get(i).get(2), 1e-6);
+    }
+    assertThat(state.model().isPresent()).isEqualTo(r.has("first"));
+    state
+        .model()
+        .ifPresent(model -> assertNear(SummedSites.firstPrediction(model), r.get("first"), 1e-6));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"least-cell: 1", "cells: pooled"})
+  void tableOneByGroupHasTheFiguresAndStandardisedDifferencesOfR(String rules) throws IOException {
+    TableOne table =
+        (TableOne)
+            findings(
+                "method: table-one, columns: [age, trace, {name: site, values: [a, b, c]}], group: "
+                    + ARM
+                    + ", "
+                    + rules);
+    assertThat(table.warnings())
+        .containsExactly("5 of 300 rows are left out for missing values: arm 5");
+    for (int g = 0; g < 3; g++) {
+      for (TableOne.Summary of : table.groups().get(g).columns()) {
+        JsonNode r = answers("grouped").get(of.name());
+        assertSummary(of, r.get("groups").get(g));
+        assertNear(table.standardisedDifferences().get(of.name()), r.get("difference"), 1e-10);
+      }
     }
   }
 
@@ -113,25 +150,28 @@ class AnalysesAgainstRTest {
     for (TableOne.Part part :
         Stream.concat(Stream.of(table.all()), table.sites().stream()).toList()) {
       for (TableOne.Summary of : part.columns()) {
-        JsonNode r = answers("described").get(part.name()).get(of.name());
-        if (of.levels().isEmpty()) {
-          assertRow(
-              r,
-              of.missing(),
-              of.mean(),
-              of.standardDeviation(),
-              of.lowerQuartile().least(),
-              of.median().most(),
-              of.upperQuartile().least());
-        } else {
-          assertRow(
-              r,
-              of.missing(),
-              of.levels().get(0).count(),
-              of.levels().get(1).count(),
-              of.levels().get(2).count());
-        }
+        assertSummary(of, answers("described").get(part.name()).get(of.name()));
       }
+    }
+  }
+
+  private static void assertSummary(TableOne.Summary of, JsonNode r) {
+    if (of.levels().isEmpty()) {
+      assertRow(
+          r,
+          of.missing(),
+          of.mean(),
+          of.standardDeviation(),
+          of.lowerQuartile().least(),
+          of.median().most(),
+          of.upperQuartile().least());
+    } else {
+      assertRow(
+          r,
+          of.missing(),
+          of.levels().get(0).count(),
+          of.levels().get(1).count(),
+          of.levels().get(2).count());
     }
   }
 

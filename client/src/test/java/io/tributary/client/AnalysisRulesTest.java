@@ -17,7 +17,6 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.Regression;
-import io.tributary.common.analysis.result.SurvivalCurves;
 import io.tributary.common.analysis.result.TableOne;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What analyses name, withhold and refuse. */
 class AnalysisRulesTest {
@@ -93,36 +91,14 @@ class AnalysisRulesTest {
         "method: poisson, outcome: visits, exposure: ill, covariates: [] | above 0",
         "method: cox, time: wild, event: died, covariates: [age] | never negative",
         "method: logistic, outcome: visits, covariates: [] | does not know in visits",
+        "method: linear, outcome: cost, covariates: [{name: visits, log: true}] | visits is above 0",
+        "method: table-one, columns: [age], complete: [weight] | no column for weight",
         "method: table-one, columns: [weight] | no column for weight"
       })
   void impossibleValuesAreRefused(String analysis, String why) {
     assertThatThrownBy(() -> run(analysis))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining(why);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"site", "pooled"})
-  void mergedIntervalsHaveTrueCountsAndNoSmallOne(String cells) throws IOException {
-    List<SurvivalCurves.Point> fine =
-        ((SurvivalCurves) findings(CURVE + ", least-cell: 1")).curves().get(0).points();
-    List<SurvivalCurves.Point> merged =
-        ((SurvivalCurves) findings(CURVE + ", least-cell: 4, cells: " + cells))
-            .curves()
-            .get(0)
-            .points();
-    assertThat(merged).hasSizeBetween(3, fine.size() - 1);
-    long events = 0;
-    for (SurvivalCurves.Point point : merged) {
-      assertThat(List.of(point.events(), point.censored())).doesNotContain(1L, 2L, 3L);
-      events += point.events();
-      assertThat(events)
-          .isEqualTo(
-              fine.stream()
-                  .filter(at -> at.time() <= point.time())
-                  .mapToLong(SurvivalCurves.Point::events)
-                  .sum());
-    }
   }
 
   @Test
@@ -156,6 +132,8 @@ class AnalysisRulesTest {
       delimiter = '|',
       value = {
         "statistics: false | " + LOGISTIC + " | policy.analyses",
+        "max-epsilon: 1, statistics: true | " + LOGISTIC + " | policy.analyses",
+        "columns: [age, arm, ill] | " + LOGISTIC + ", complete: [cost] | [cost]",
         "analyses: [cox] | " + LOGISTIC + " | policy.analyses",
         "max-epsilon: 1, analyses: [logistic] | " + LOGISTIC + " | allowed",
         "columns: [age, arm] | " + LOGISTIC + " | [ill]",
@@ -183,6 +161,8 @@ class AnalysisRulesTest {
         "| round: {cohort: 3, quorum: 2} | every site",
         "| round: {cohort: 3}, rounds: 5 | rounds is stated",
         "| round: {cohort: 3}, model: {preset: mlp} | model is stated",
+        "interactions: [[age, cost]] | round: {cohort: 3} | two of the covariates",
+        "interactions: [[age, arm], [arm, age]] | round: {cohort: 3} | each pair once",
         "ties: efron | round: {cohort: 3} | does not use it",
         "cells: pooled | round: {cohort: 3} | privacy.masked",
         "sites: [a] | round: {cohort: 3} | names of 3 sites"

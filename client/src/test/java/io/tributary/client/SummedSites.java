@@ -7,6 +7,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.Findings;
@@ -49,7 +50,11 @@ final class SummedSites {
   }
 
   static AnalysisState run(String analysis) throws IOException {
-    JobSpec job = JobSpec.fromJson(job(analysis).toJson());
+    return run(job(analysis));
+  }
+
+  static AnalysisState run(JobSpec stated) throws IOException {
+    JobSpec job = JobSpec.fromJson(stated.toJson());
     AnalysisState state = AnalysisState.first(SummedValues.plan(job), NAMES);
     for (int round = 1; !state.header().ended(); round++) {
       long[] sums = new long[SummedValues.of(job, round).count()];
@@ -68,5 +73,14 @@ final class SummedSites {
     AnalysisState state = run(analysis);
     assertThat(state.header().failure()).isNull();
     return state.result().orElseThrow().findings();
+  }
+
+  static double firstPrediction(FittedModel model) {
+    double[] answer =
+        model.predict(
+            TableColumns.toPredict(TABLE, model.inputs(), warning -> {}).stream()
+                .mapToDouble(column -> column[0])
+                .toArray());
+    return answer[answer.length - 1];
   }
 }

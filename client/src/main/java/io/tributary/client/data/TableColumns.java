@@ -3,6 +3,9 @@ package io.tributary.client.data;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.wire.SiteCheck;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -14,6 +17,7 @@ public final class TableColumns {
   private final int[] rows;
   private final TableReading reading;
   private final boolean repeatsPersons;
+  private final int onlyPresent; // how many columns only analysis.complete names
 
   /** Looks at some rows of a table, or with null at all. */
   public TableColumns(Table table, int[] some, AnalysisRules rules) {
@@ -23,10 +27,15 @@ public final class TableColumns {
     }
     Table exact = table.exact();
     rows = some == null ? IntStream.range(0, exact.rows()).toArray() : some;
+    onlyPresent = rules.columnNames().size() - rules.variables().size();
     reading =
         new TableReading(
             exact,
             rows,
+            rules.columnNames().stream()
+                .skip(rules.variables().size())
+                .map(name -> AnalysisRules.Variable.named(name).feature())
+                .toList(),
             rules.variables().stream().map(AnalysisRules.Variable::feature).toList(),
             isLabel(exact, rules.outcome()));
     repeatsPersons =
@@ -85,10 +94,15 @@ public final class TableColumns {
   }
 
   /**
-   * One array for each of {@link AnalysisRules#variables}, with NaN for a missing value; only if
+   * One array for each of {@link AnalysisRules#columnNames}, with NaN for a missing value; only if
    * the check refuses nothing.
    */
   public List<double[]> values() {
-    return reading.exactColumns(rows);
+    List<double[]> columns = new ArrayList<>(reading.exactColumns(rows));
+    for (double[] column : columns.subList(0, onlyPresent)) {
+      Arrays.setAll(column, row -> Double.isNaN(column[row]) ? Double.NaN : 0);
+    }
+    Collections.rotate(columns, -onlyPresent);
+    return columns;
   }
 }

@@ -50,23 +50,37 @@ public final class TableReading {
    * @param label null where rows need none
    */
   public TableReading(Table table, IntStream rows, List<Feature> features, Label label) {
-    this(table, rows, features, label == null ? null : label.column(), label != null, null);
+    this(table, rows, features, label == null ? null : label.column(), label != null, null, 0);
   }
 
-  /** Looks at some rows as an analysis reads them; the last column may be read as a label. */
-  TableReading(Table table, int[] rows, List<Feature> columns, boolean endsWithLabel) {
+  /**
+   * Looks at some rows as an analysis reads them; the last column may be read as a label.
+   *
+   * @param onlyPresent columns before the others, of which it only matters whether they have a
+   *     value
+   */
+  TableReading(
+      Table table,
+      int[] rows,
+      List<Feature> onlyPresent,
+      List<Feature> columns,
+      boolean endsWithLabel) {
     this(
         table,
         IntStream.of(rows),
-        columns.subList(0, columns.size() - (endsWithLabel ? 1 : 0)),
+        Stream.concat(
+                onlyPresent.stream(),
+                columns.stream().limit(columns.size() - (endsWithLabel ? 1L : 0L)))
+            .toList(),
         endsWithLabel ? columns.get(columns.size() - 1) : null,
         true,
-        null);
+        null,
+        onlyPresent.size());
   }
 
   /** Looks at some rows, or pictures, as a model reads them. */
   public TableReading(Table table, IntStream rows, TableConfig model) {
-    this(table, rows, model.features(), model.label().column(), true, model.image());
+    this(table, rows, model.features(), model.label().column(), true, model.image(), 0);
   }
 
   private TableReading(
@@ -75,7 +89,8 @@ public final class TableReading {
       List<Feature> features,
       Feature label,
       boolean labelled,
-      ImageSize image) {
+      ImageSize image,
+      int onlyPresent) {
     if (image != null && !table.holdsPictures()) {
       throw DataErrors.failed(
           "the job reads images but "
@@ -104,7 +119,7 @@ public final class TableReading {
                 .toList()
             : List.of();
     this.unread = (long) fields.length * others.size() > MAX_COMPARED_NAMES ? List.of() : others;
-    this.usable = rows.filter(this::count).toArray();
+    this.usable = rows.filter(row -> count(row, onlyPresent)).toArray();
   }
 
   private void findColumn(int index, Feature feature, boolean isLabel) {
@@ -127,14 +142,17 @@ public final class TableReading {
         new ColumnFindings(table, fields[index], isLabel, found == Vocabulary.AMBIGUOUS, mistyping);
   }
 
-  private boolean count(int row) {
+  private boolean count(int row, int onlyPresent) {
     int[] cells = table.cells(row);
     boolean all = image == null || table.picture(row).misfit(image).isEmpty();
     if (!all && misfits++ == 0) {
       firstMisfit = row;
     }
-    for (ColumnFindings found : findings) {
-      all &= found.count(row, cells);
+    for (int f = 0; f < findings.length; f++) {
+      all &=
+          f < onlyPresent
+              ? (!findings[f].isMissing() && !Float.isNaN(fields[f].value(cells)))
+              : findings[f].count(row, cells);
     }
     return all;
   }

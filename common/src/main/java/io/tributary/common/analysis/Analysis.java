@@ -28,6 +28,11 @@ public interface Analysis<S> {
     /** Applies the disclosure rules and checks the values, before anything leaves. */
     List<Verdict> verdicts(int leastCell);
 
+    /** Whether small counts at this site keep a figure out of the result. */
+    default boolean withholds() {
+      return false;
+    }
+
     /**
      * Writes this site's sums; the rest of the round's words are zeros.
      *
@@ -66,7 +71,7 @@ public interface Analysis<S> {
       return new Release(
           "round 1",
           "rows used and left out, and each column's missing values",
-          2L + rules.variables().size());
+          2L + rules.columnNames().size());
     }
   }
 

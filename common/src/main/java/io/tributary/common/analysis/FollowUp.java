@@ -1,5 +1,6 @@
 package io.tributary.common.analysis;
 
+import io.tributary.common.model.AnalysisRules;
 import java.util.Comparator;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -33,11 +34,17 @@ public final class FollowUp {
             .toArray();
   }
 
+  /** Whether a time lies after a point of a grid by more than rounding. */
+  public static boolean isAfter(double time, double point, AnalysisRules.Grid grid) {
+    return time - point > TIED * Math.max(point, grid.step());
+  }
+
   /** The rule that no time is negative. */
   public static Verdict verdict(SiteRows complete, String time) {
+    double rounding = TIED * Moments.meanOf(complete.column(time));
     return Verdict.of(
         time + " is never negative",
-        DoubleStream.of(complete.column(time)).allMatch(value -> value >= 0),
+        DoubleStream.of(complete.column(time)).allMatch(value -> value >= -rounding),
         "mend these rows, or list the code of a missing value in the site's file");
   }
 

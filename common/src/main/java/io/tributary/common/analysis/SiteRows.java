@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * A site's rows, by column: numbers in the job's units, a category's place among its levels, NaN
@@ -17,9 +18,9 @@ public final class SiteRows {
   private final List<String> names;
   private final List<double[]> columns;
 
-  /** Takes one array for each of the rules' variables. */
+  /** Takes one array for each of the rules' column names. */
   public SiteRows(AnalysisRules rules, List<double[]> columns) {
-    this(rules.variables().stream().map(AnalysisRules.Variable::name).toList(), columns);
+    this(rules.columnNames(), columns);
   }
 
   private SiteRows(List<String> names, List<double[]> columns) {
@@ -50,16 +51,47 @@ public final class SiteRows {
 
   /** The rows without any missing value. */
   public SiteRows completeCases() {
+    return completeIn(names);
+  }
+
+  /** The rows that have a value in each of these columns. */
+  public SiteRows completeIn(List<String> required) {
+    BitSet complete = withValuesIn(required);
+    return complete.cardinality() == count() ? this : select(complete.stream().toArray());
+  }
+
+  /** The indices of those rows. */
+  public BitSet withValuesIn(List<String> required) {
     BitSet complete = new BitSet();
     complete.set(0, count());
-    for (double[] column : columns) {
+    for (String name : required) {
+      double[] column = column(name);
       for (int row = 0; row < column.length; row++) {
         if (Double.isNaN(column[row])) {
           complete.clear(row);
         }
       }
     }
-    return complete.cardinality() == count() ? this : select(complete.stream().toArray());
+    return complete;
+  }
+
+  /** The columns in which an analysis needs a value to use a row. */
+  public static List<String> required(AnalysisRules rules) {
+    return switch (rules.method()) {
+      case TABLE_ONE ->
+          Stream.concat(
+                  Stream.ofNullable(rules.group()).map(AnalysisRules.Variable::name),
+                  Stream.ofNullable(rules.complete()).flatMap(List::stream))
+              .toList();
+      case TREES -> List.of(rules.outcome().name());
+      case LINEAR, LOGISTIC, POISSON, COX, KAPLAN_MEIER -> rules.columnNames();
+    };
+  }
+
+  /** The rows that have one level of a category. */
+  public SiteRows withLevel(AnalysisRules.Variable category, int level) {
+    double[] levels = column(category.name());
+    return select(IntStream.range(0, count()).filter(row -> levels[row] == level).toArray());
   }
 
   /** Some rows, in this order. */

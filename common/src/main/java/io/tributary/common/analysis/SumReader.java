@@ -56,7 +56,7 @@ public final class SumReader {
     long used = whole();
     long dropped = whole();
     Map<String, Long> missing = new LinkedHashMap<>();
-    rules.variables().forEach(variable -> missing.put(variable.name(), whole()));
+    rules.columnNames().forEach(name -> missing.put(name, whole()));
     return new RowCounts(used, dropped, missing, Map.of());
   }
 }

@@ -2,6 +2,7 @@ package io.tributary.common.analysis;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * What one rule says of some rows.
@@ -21,6 +22,16 @@ public record Verdict(String rule, List<String> breaches) {
         "at least " + leastCell + " rows are used, or none",
         !isSmall(rows, leastCell),
         "there are fewer: take columns with fewer missing values");
+  }
+
+  /** The rule that no group of a curve or of Table 1 is small. */
+  public static Verdict ofGroups(List<String> groups, long[] rows, int leastCell) {
+    return new Verdict(
+        "each group has at least " + leastCell + " rows, or none",
+        IntStream.range(0, rows.length)
+            .filter(g -> isSmall(rows[g], leastCell))
+            .mapToObj(g -> groups.get(g) + " has fewer: merge it with another value")
+            .toList());
   }
 
   /** Whether a count could point at persons. */

@@ -3,6 +3,7 @@ package io.tributary.common.job;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.methods.Analyses;
@@ -27,28 +28,36 @@ final class AnalysisJob {
   /** Every site has weight 1, so that receipts and log tell nothing of its size. */
   static final UpdateRules UPDATE = new UpdateRules(1.0, 1L, null);
 
+  private final AnalysisFormat format;
   private final AnalysisPlan plan;
 
-  AnalysisJob(AnalysisRules rules, RoundRules round, PrivacyRules privacy, long seed) {
+  AnalysisJob(
+      AnalysisRules rules, RoundRules round, PrivacyRules privacy, long seed, ModelSpec model) {
     Checks.required("analysis", rules, "objective: analysis");
     Checks.required("round.cohort", round, "an analysis, as the number of its sites,");
     Checks.range("round.cohort of an analysis", round.cohort(), 1, SumFormat.MAX_SITES);
-    plan = plan(rules, round, privacy, seed);
+    format = AnalysisFormat.of(rules, model == null ? null : model.external());
+    plan =
+        AnalysisPlan.of(
+            rules, round.cohort(), privacy != null && privacy.masked() != null, seed, format);
     require(
         round.quorum() == round.selectedSites(),
         "an analysis needs every site in every round: leave out round.quorum and round.over-selection");
     require(
         privacy == null || privacy.protect() == PrivacyRules.Protect.NONE,
         "an analysis is exact and adds no noise: leave out privacy.protect");
+    // Two sites cannot mask their sums, and have no other way to a curve.
+    boolean poolsUnderMasks =
+        rules.poolsCells() && rules.method() != AnalysisRules.Method.KAPLAN_MEIER;
     require(
         !plan.masked() || round.cohort() >= PrivacyRules.FEWEST_MEMBERS,
         "round.cohort is %s, but secure aggregation needs %s sites, or each could subtract its own sums from the total: add sites, or leave out privacy.masked%s"
             .formatted(
                 round.cohort(),
                 PrivacyRules.FEWEST_MEMBERS,
-                rules.poolsCells() ? " and analysis.cells" : ""));
+                poolsUnderMasks ? " and analysis.cells" : ""));
     require(
-        !rules.poolsCells() || plan.masked(),
+        !poolsUnderMasks || plan.masked(),
         "analysis.cells is pooled, which needs privacy.masked: true");
     require(
         !rules.poolsCells() || !rules.showsSites(),
@@ -59,6 +68,9 @@ final class AnalysisJob {
               && rules.sites().stream().allMatch(site -> SiteName.ifValid(site).isPresent()),
           "analysis.sites is %s but must be the names of %s sites, as round.cohort says"
               .formatted(rules.sites(), round.cohort()));
+    }
+    if (rules.complete() != null) {
+      var unusedChecked = rules.complete().stream().map(AnalysisRules.Variable::named).toList();
     }
     Set<String> names = new HashSet<>();
     for (AnalysisRules.Variable variable : rules.variables()) {
@@ -73,12 +85,7 @@ final class AnalysisJob {
         SumFormat.MAX_WORDS);
   }
 
-  static AnalysisPlan plan(AnalysisRules rules, RoundRules round, PrivacyRules privacy, long seed) {
-    return new AnalysisPlan(
-        rules, round.cohort(), privacy != null && privacy.masked() != null, seed);
-  }
-
-  static long mostAnswerBytes(AnalysisPlan plan) {
+  long mostAnswerBytes() {
     return (long) new SumFormat(plan.sites()).values(Analyses.of(plan).mostWords())
         * MaskFormat.VALUE_BYTES;
   }
@@ -100,7 +107,7 @@ final class AnalysisJob {
         isDerived(stated) ? null : stated,
         Kinds.create(
             ModelSpec.class,
-            Map.of("external", new ExternalConfig(AnalysisState.PROGRAM, List.of(state)))));
+            Map.of("external", new ExternalConfig(format.program(), List.of(state)))));
   }
 
   /** The one value that a key of training has in an analysis. */

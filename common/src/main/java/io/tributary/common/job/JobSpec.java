@@ -180,7 +180,7 @@ public record JobSpec(
     }
     seed = seed == null ? 0L : seed;
     if (analysis != null || objective == Objective.ANALYSIS) {
-      AnalysisJob derived = new AnalysisJob(analysis, round, privacy, seed);
+      AnalysisJob derived = new AnalysisJob(analysis, round, privacy, seed, model);
       rounds = derived.rounds(rounds, model);
       model = derived.model(model);
       objective = AnalysisJob.fixed("objective", objective, Objective.ANALYSIS);
@@ -481,7 +481,7 @@ public record JobSpec(
   /** Length of an update's values, and of the algorithm's note behind them. */
   public long updateBytes() {
     if (analysis != null) {
-      return AnalysisJob.mostAnswerBytes(AnalysisJob.plan(analysis, round, privacy, seed));
+      return new AnalysisJob(analysis, round, privacy, seed, model).mostAnswerBytes();
     }
     long values = updateLayout().trainableCount();
     return masksUpdates()

@@ -91,6 +91,10 @@ public final class TaskJobs {
    * then only the stored job tells which defaults it was written for.
    */
   public static JobSpec continuing(byte[] stored, JobSpec job) {
+    if (job.analysis() != null) { // its model names the format in which it began
+      JobSpec begun = JobSpec.fromJson(stored);
+      return begun.analysis() == null ? job : Kinds.with(job, "model", begun.model());
+    }
     if (!isOne(stored)) {
       return job;
     }

@@ -2,11 +2,15 @@ package io.tributary.common.masks;
 
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.MaskFormat;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.methods.Analyses;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * The whole numbers that each site uploads in a round of a masked job or of an analysis: their
@@ -29,7 +33,22 @@ public record SummedValues(MaskFormat format, int count) {
 
   /** The plan of a job with an analysis. */
   public static AnalysisPlan plan(JobSpec job) {
-    return new AnalysisPlan(job.analysis(), job.round().cohort(), job.masksUpdates(), job.seed());
+    return AnalysisPlan.of(
+        job.analysis(),
+        job.round().cohort(),
+        job.masksUpdates(),
+        job.seed(),
+        AnalysisFormat.of(job.analysis(), job.model().external()));
+  }
+
+  /** A job as a new run gets it: the clone of an old analysis must not inherit its format. */
+  public static JobSpec inNewestFormat(JobSpec job) {
+    if (job.analysis() == null) {
+      return job;
+    }
+    Map<String, Object> stated = Kinds.parameters(job);
+    stated.keySet().removeAll(Set.of("model", "rounds"));
+    return Kinds.create(JobSpec.class, stated);
   }
 
   /** Their length on the wire. */

@@ -9,11 +9,14 @@ public record ProbabilityPlot(
   private static final int LEFT = 64;
   private static final int TOP = 10;
   private static final int BOTTOM = 290;
+  private static final int LINE_HEIGHT = 17;
 
   /** How the points are drawn. */
   public enum Kind {
     /** Steps within a band, over time. */
     SURVIVAL,
+    /** Dots with bars, over time: steps would suggest that nothing happened in between. */
+    THINNED_SURVIVAL,
     /** Dots with bars, beside the diagonal. */
     CALIBRATION
   }
@@ -21,8 +24,16 @@ public record ProbabilityPlot(
   /** A probability and its interval at one place. */
   public record Point(double at, double value, double lower, double upper) {}
 
-  /** Points from left to right. */
-  public record Curve(String name, List<Point> points) {}
+  /** A number at risk, as it is printed under the plot. */
+  public record AtRisk(double at, String text) {}
+
+  /** Points from left to right. Numbers at risk are evenly spaced from 0, alike for all curves. */
+  public record Curve(String name, List<Point> points, List<AtRisk> atRisk) {
+    /** A curve that is not over time. */
+    public Curve(String name, List<Point> points) {
+      this(name, points, List.of());
+    }
+  }
 
   /** From 0 to a round number. */
   private record Axis(double step, int steps, int from, int to) {
@@ -41,14 +52,22 @@ public record ProbabilityPlot(
 
   @Override
   public String html() {
-    boolean survival = kind == Kind.SURVIVAL;
+    boolean survival = kind != Kind.CALIBRATION;
     int right = LEFT + (BOTTOM - TOP) * (survival ? 2 : 1);
     double most =
         curves.stream()
             .flatMap(curve -> curve.points().stream())
             .mapToDouble(point -> survival ? point.at() : Math.max(point.at(), point.upper()))
             .reduce(0, Math::max);
-    Axis x = Axis.upTo(most, LEFT, right);
+    List<AtRisk> ticks = curves.isEmpty() ? List.of() : curves.get(0).atRisk();
+    Axis x =
+        ticks.size() < 2
+            ? Axis.upTo(most, LEFT, right)
+            : new Axis(
+                ticks.get(1).at(),
+                Math.max(ticks.size() - 1, (int) Math.ceil(most / ticks.get(1).at() - 1e-9)),
+                LEFT,
+                right);
     Axis y = Axis.upTo(survival ? 1 : most, BOTTOM, TOP);
     StringBuilder out =
         axes(x, y).append(survival ? "" : Svg.line("sixth", LEFT, BOTTOM, right, TOP));
@@ -56,12 +75,27 @@ public record ProbabilityPlot(
     for (int i = 0; i < curves.size(); i++) {
       List<Point> points = curves.get(i).points();
       out.append(
-          survival
+          kind == Kind.SURVIVAL
               ? steps(points, Svg.STYLES.get(i), x, y)
               : dots(points, Svg.STYLES.get(i), x, y));
       legend.append(Svg.key(i, curves.get(i).name()));
     }
-    return Svg.plot(title, right + 24, BOTTOM + 42, out, legend + Html.escaped(caption));
+    int height = BOTTOM + 42;
+    for (int i = 0; !ticks.isEmpty() && i < curves.size(); i++, height += 2 * LINE_HEIGHT + 6) {
+      out.append(atRisk(i, x, height + LINE_HEIGHT));
+    }
+    return Svg.plot(title, right + 24, height, out, legend + Html.escaped(caption));
+  }
+
+  private String atRisk(int curve, Axis x, int top) {
+    StringBuilder out =
+        new StringBuilder(
+                Svg.line("dots " + Svg.STYLES.get(curve), LEFT - 22, top - 4, LEFT - 22, top - 4))
+            .append(Svg.text(LEFT - 12, top, "start", "at risk, " + curves.get(curve).name()));
+    for (AtRisk count : curves.get(curve).atRisk()) {
+      out.append(Svg.text(x.place(count.at()), top + LINE_HEIGHT, "middle", count.text()));
+    }
+    return out.toString();
   }
 
   private StringBuilder axes(Axis x, Axis y) {

@@ -63,12 +63,16 @@ public record Caller(
   /** The capability without which a site is not asked for an analysis. */
   public static final String ANALYSES = "analyses/1";
 
+  /** The same for an analysis in format 2. */
+  public static final String ANALYSES_2 = "analyses/2";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
       List.of(
           PRIVATE_RECORDS,
           MASKED_SUMS,
           ANALYSES,
+          ANALYSES_2,
           BASE_MODELS,
           CHAT,
           CORRECTIONS,
@@ -93,6 +97,7 @@ public record Caller(
           PRIVATE_RECORDS,
           MASKED_SUMS,
           ANALYSES,
+          ANALYSES_2,
           BASE_MODELS,
           CHAT,
           CORRECTIONS,

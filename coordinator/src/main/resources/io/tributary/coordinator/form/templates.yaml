@@ -110,6 +110,16 @@
     - {key: analysis.grid.end, label: End of follow-up, type: number, hint: Later times are censored., when: *curves}
     - {key: analysis.group.name, label: Group column, type: text, optional: true, hint: For a curve of each group., when: *curves}
     - {key: analysis.group.values, label: Groups, type: list, optional: true, hint: 'With commas: placebo, treated', when: *curves}
+    - {key: analysis.proportional-hazards-test, label: Test proportional hazards, type: flag, optional: true, when: {analysis.method: [cox]}}
+    - key: analysis.cells
+      label: Small counts
+      type: choice
+      value: pooled
+      when: *curves
+      hint: 'To pool, turn on secure aggregation; each site needs policy.pooled-cells: true. Two sites need policy.unmasked-histograms: true instead of secure aggregation.'
+      choices:
+        - {value: pooled, label: The coordinator withholds them from the pooled curves}
+        - {value: site, label: 'Each site withholds them, which usually leaves no curve'}
     - *confidence
     - *members
     - *masked

@@ -21,7 +21,7 @@ public final class AnalysisPolicy {
     Analysis<?> analysis = Analyses.of(SummedValues.plan(job));
     String why = null;
     if (policy.analyses() == null
-        ? !givesStatistics
+        ? (!givesStatistics || policy.maxEpsilon() != null)
         : !policy.analyses().contains(rules.method())) {
       why =
           "an analysis has no noise, and epsilon does not cover it: this site takes part only if its policy.analyses lists "

@@ -8,7 +8,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
-import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.store.Sha256;
@@ -58,7 +57,7 @@ public final class PolicyChecks {
 
   public static Stream<String> columnsOf(JobSpec job) {
     if (job.analysis() != null) {
-      return job.analysis().variables().stream().map(AnalysisRules.Variable::name);
+      return job.analysis().columnNames().stream();
     }
     if (job.asksStatistics()) {
       return job.data().columns().stream().map(Statistics.Column::name);

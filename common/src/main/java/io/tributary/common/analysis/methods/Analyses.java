@@ -5,6 +5,7 @@ import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.regression.RegressionAnalysis;
 import io.tributary.common.analysis.summary.TableOneAnalysis;
 import io.tributary.common.analysis.survival.KaplanMeier;
+import io.tributary.common.analysis.survival.MergedIntervals;
 import io.tributary.common.analysis.trees.Boosting;
 
 /** Finds the analysis of a job. */
@@ -15,7 +16,8 @@ public final class Analyses {
   public static Analysis<?> of(AnalysisPlan plan) {
     return switch (plan.rules().method()) {
       case LINEAR, LOGISTIC, POISSON, COX -> new RegressionAnalysis(plan);
-      case KAPLAN_MEIER -> new KaplanMeier(plan);
+      case KAPLAN_MEIER ->
+          plan.hasFirstFormat() ? new MergedIntervals(plan) : new KaplanMeier(plan);
       case TABLE_ONE -> new TableOneAnalysis(plan);
       case TREES -> new Boosting(plan);
     };

@@ -1,6 +1,7 @@
 package io.tributary.common.analysis.methods;
 
 import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.SumReader;
@@ -10,16 +11,13 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.FloatFile;
-import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,11 +32,6 @@ import org.jspecify.annotations.Nullable;
  * state, each after its length, and then zeros. Before round 1 all are zeros.
  */
 public final class AnalysisState {
-  /**
-   * Stands as {@code model.external.program} of every analysis. Another format needs another one.
-   */
-  public static final String PROGRAM =
-      Sha256.hex("tributary analysis 1".getBytes(StandardCharsets.UTF_8));
 
   private static final int FLOAT_HOLDS = 3;
   private static final int MAX_STATE_BYTES = 1 << 28;
@@ -81,7 +74,7 @@ public final class AnalysisState {
 
   /** Whether a model is the state of an analysis. */
   public static boolean isOne(ModelConfig model) {
-    return model instanceof ExternalConfig external && external.program().equals(PROGRAM);
+    return AnalysisFormat.of(model).isPresent();
   }
 
   /** The state in a model directory; empty if that holds a trained model, or no round yet. */

@@ -9,6 +9,8 @@ import io.tributary.common.analysis.result.RowCounts;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.model.AnalysisRules.Variable;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +22,7 @@ import java.util.stream.LongStream;
 /**
  * What round 1 finds of the pooled rows.
  *
+ * @param covariates the moments of each covariate, then of each derived {@link Predictor}
  * @param outcome of a linear model without its offset; of Cox, the event
  * @param exposure its sum, in a Poisson model
  * @param saturated the log-likelihood of the saturated Poisson model
@@ -34,10 +37,14 @@ record Census(
     List<Long> lacking) {
   static int words(AnalysisPlan plan) {
     return 2
-        + plan.rules().variables().size()
-        + (plan.rules().covariates().size() + 1) * Moments.WORDS
+        + plan.rules().columnNames().size()
+        + (scaled(plan) + 1) * Moments.WORDS
         + 2 * SumWriter.REAL_WORDS
         + Predictor.all(plan).size();
+  }
+
+  private static int scaled(AnalysisPlan plan) {
+    return plan.rules().covariates().size() + Predictor.derived(plan).size();
   }
 
   static void write(AnalysisPlan plan, SiteRows all, SiteRows complete, SumWriter sums) {
@@ -45,8 +52,10 @@ record Census(
     all.writeCounts(complete.count(), sums);
     for (Variable covariate : rules.covariates()) {
       Moments.write(
-          covariate.values() == null ? complete.column(covariate.name()) : new double[0], sums);
+          Predictor.isPlainNumber(covariate) ? complete.column(covariate.name()) : new double[0],
+          sums);
     }
+    Predictor.derived(plan).forEach(each -> Moments.write(each.unscaled(complete), sums));
     double[] outcome =
         rules.method() == Method.COX
             ? complete.column(rules.event().name())
@@ -79,7 +88,7 @@ record Census(
     RowCounts rows = sums.rowCounts(plan.rules());
     return new Census(
         rows,
-        plan.rules().covariates().stream().map(any -> Moments.read(rows.used(), sums)).toList(),
+        IntStream.range(0, scaled(plan)).mapToObj(any -> Moments.read(rows.used(), sums)).toList(),
         Moments.read(rows.used(), sums),
         sums.real(),
         sums.real(),
@@ -106,14 +115,24 @@ record Census(
         : method == Method.POISSON ? StrictMath.log(outcome.mean() * rows.used() / exposure) : 0;
   }
 
-  /** The predictors that are fitted: all but each category's first level that occurs. */
+  /**
+   * The predictors that are fitted: all but each category's first level that occurs, and its
+   * products.
+   */
   List<Integer> fitted(AnalysisPlan plan) {
     List<Predictor> all = Predictor.all(plan);
     Set<String> withReference = new HashSet<>();
-    return IntStream.range(0, all.size())
-        .filter(i -> lacking.get(i) < plan.sites())
-        .filter(i -> all.get(i).level() == null || !withReference.add(all.get(i).column()))
-        .boxed()
-        .toList();
+    Set<Factor> unused = new HashSet<>();
+    List<Integer> fitted = new ArrayList<>();
+    for (int i = 0; i < all.size(); i++) {
+      Predictor each = all.get(i);
+      if (lacking.get(i) >= plan.sites()
+          || (each.level() != null && withReference.add(each.column()))) {
+        unused.addAll(each.factors());
+      } else if (Collections.disjoint(unused, each.factors())) {
+        fitted.add(i);
+      }
+    }
+    return fitted;
   }
 }

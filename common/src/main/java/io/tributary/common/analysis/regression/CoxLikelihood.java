@@ -1,5 +1,7 @@
 package io.tributary.common.analysis.regression;
 
+import java.util.function.IntToDoubleFunction;
+
 /** The partial likelihood of one stratum, which is one site. */
 final class CoxLikelihood {
   private CoxLikelihood() {}
@@ -29,9 +31,18 @@ final class CoxLikelihood {
     }
   }
 
-  /** The derivatives by these columns at a linear predictor; the deviance is −2 log L. */
+  /**
+   * The derivatives by these columns at a linear predictor; the deviance is −2 log L.
+   *
+   * @param eventWeights by row, the weight of an event at its time in score and information
+   */
   static Derivatives at(
-      double[] eta, double[][] columns, double[] event, int[] ends, boolean efron) {
+      double[] eta,
+      double[][] columns,
+      double[] event,
+      int[] ends,
+      boolean efron,
+      IntToDoubleFunction eventWeights) {
     Derivatives sums = new Derivatives(columns.length);
     Weighted atRisk = new Weighted(columns.length);
     Weighted dying = new Weighted(columns.length);
@@ -47,12 +58,13 @@ final class CoxLikelihood {
         atRisk.scale(StrictMath.exp(top - highest));
         top = highest;
       }
+      double eventWeight = eventWeights.applyAsDouble(end - 1);
       int events = 0;
       for (; row < end; row++) {
         // Row 0 is in every risk set: what does not vary within them becomes exactly 0.
         for (int j = 0; j < x.length; j++) {
           x[j] = columns[j][row] - columns[j][0];
-          sums.score[j] += event[row] * x[j];
+          sums.score[j] += eventWeight * event[row] * x[j];
         }
         double weight = StrictMath.exp(eta[row] - top);
         atRisk.add(weight, x);
@@ -63,7 +75,7 @@ final class CoxLikelihood {
         }
       }
       for (int k = 0; k < events; k++) {
-        addEvent(sums, atRisk.sums, dying.sums, efron ? (double) k / events : 0);
+        addEvent(sums, atRisk.sums, dying.sums, efron ? (double) k / events : 0, eventWeight);
       }
       dying.scale(0);
     }
@@ -71,16 +83,18 @@ final class CoxLikelihood {
   }
 
   /** One event's denominator, with this share of the tied events gone from the risk set. */
-  private static void addEvent(Derivatives sums, double[] atRisk, double[] dying, double gone) {
+  private static void addEvent(
+      Derivatives sums, double[] atRisk, double[] dying, double gone, double eventWeight) {
     double total = atRisk[0] - gone * dying[0];
     double[] means = new double[sums.score.length];
     sums.deviance += 2 * StrictMath.log(total);
     for (int j = 0, entry = 0; j < means.length; j++) {
       means[j] = (atRisk[1 + j] - gone * dying[1 + j]) / total;
-      sums.score[j] -= means[j];
+      sums.score[j] -= eventWeight * means[j];
       for (int k = 0; k <= j; k++, entry++) {
         int at = 1 + means.length + entry;
-        sums.information[entry] += (atRisk[at] - gone * dying[at]) / total - means[j] * means[k];
+        sums.information[entry] +=
+            eventWeight * ((atRisk[at] - gone * dying[at]) / total - means[j] * means[k]);
       }
     }
   }

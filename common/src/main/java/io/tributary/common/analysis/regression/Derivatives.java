@@ -29,6 +29,16 @@ final class Derivatives {
     return 1 + size + Cholesky.entries(size);
   }
 
+  double[] informationTimes(double[] vector) {
+    double[] product = new double[vector.length];
+    for (int i = 0; i < vector.length; i++) {
+      for (int j = 0; j < vector.length; j++) {
+        product[i] += information[Cholesky.entries(Math.max(i, j)) + Math.min(i, j)] * vector[j];
+      }
+    }
+    return product;
+  }
+
   void write(SumWriter sums) {
     sums.real(deviance);
     sums.reals(score);

@@ -1,20 +1,22 @@
 package io.tributary.common.analysis.regression;
 
 import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.Cholesky;
 import io.tributary.common.analysis.Distributions;
+import io.tributary.common.analysis.EventCoding;
 import io.tributary.common.analysis.Moments;
 import io.tributary.common.analysis.result.ChiSquaredTest;
 import io.tributary.common.analysis.result.Regression;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.AnalysisRules.Method;
-import io.tributary.common.model.AnalysisRules.Variable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -35,12 +37,14 @@ final class Estimates {
   private final long df;
   private final Moments outcome;
   private final double[][] root;
+  private final List<ChiSquaredTest> hazards;
 
   Estimates(AnalysisPlan plan, RegressionState state, List<String> sites) {
     this.plan = plan;
     this.sites = sites;
     method = plan.rules().method();
     facts = state.sites();
+    hazards = Optional.ofNullable(state.hazards()).map(HazardsTest::tests).orElse(List.of());
     census = Objects.requireNonNull(state.census());
     fit = Objects.requireNonNull(state.newton());
     trail = Objects.requireNonNull(fit.trail());
@@ -77,7 +81,9 @@ final class Estimates {
     Map<String, String> references = new LinkedHashMap<>();
     List<String> aliased = new ArrayList<>();
     List<String> warnings = new ArrayList<>(census.rows().warning().stream().toList());
+    EventCoding.warning(plan.rules()).ifPresent(warnings::add);
     describeTerms(references, aliased, warnings);
+    describeHazards(warnings);
     if (method == Method.POISSON && df > 0 && deviance > OVERDISPERSED * df) {
       warnings.add(
           String.format(
@@ -125,10 +131,12 @@ final class Estimates {
                 scaledDispersion * unit,
                 trail.nullDeviance() > 0 ? 1 - trail.deviance() / trail.nullDeviance() : 0),
         tests(),
+        termTests(),
+        hazards,
         warnings);
   }
 
-  private Predictor predictor(int term) {
+  Predictor predictor(int term) {
     return predictors.get(fit.terms().get(term));
   }
 
@@ -182,14 +190,55 @@ final class Estimates {
     if (method != Method.COX) {
       return List.of(ratio);
     }
-    double[] white = new double[size];
-    for (int i = size - 1; i >= 0; i--) { // the root is an upper triangle
-      white[i] = (fit.beta().get(i) - Vectors.dot(root[i], white)) / root[i][i];
-    }
+    double[] white = fit.inBasis(Vectors.array(fit.beta()));
     return List.of(
         ratio,
         Distributions.chiSquared("Wald", Vectors.dot(white, white), size),
         Distributions.chiSquared("score", trail.scoreTest(), size));
+  }
+
+  private List<ChiSquaredTest> termTests() {
+    return fit.byTerm(predictors).entrySet().stream()
+        .filter(
+            term ->
+                method != Method.LINEAR
+                    && term.getValue().size() > 1
+                    && predictor(term.getValue().get(0)).kind() == Predictor.Kind.DERIVED)
+        .map(term -> wald(term.getKey(), term.getValue()))
+        .toList();
+  }
+
+  private ChiSquaredTest wald(String name, List<Integer> places) {
+    Cholesky covariance =
+        new Cholesky(
+            places.size(),
+            places.stream()
+                .flatMapToDouble(
+                    i ->
+                        places.stream()
+                            .filter(j -> j <= i)
+                            .mapToDouble(j -> Vectors.dot(root[i], root[j])))
+                .toArray());
+    return Distributions.chiSquared(
+        name,
+        covariance.inverseForm(places.stream().mapToDouble(fit.beta()::get).toArray()),
+        covariance.kept().size());
+  }
+
+  private void describeHazards(List<String> warnings) {
+    List<String> doubtful =
+        hazards.stream().filter(test -> test.p() < 0.05).map(ChiSquaredTest::name).toList();
+    if (!doubtful.isEmpty()) {
+      warnings.add(
+          "the test of proportional hazards has p < 0.05 ("
+              + String.join(", ", doubtful)
+              + "): an effect may change with time, and its hazard ratio is then an average");
+    }
+    if (plan.rules().proportionalHazardsTest() != null
+        && hazards.size() <= fit.byTerm(predictors).size()) {
+      warnings.add(
+          "proportional hazards cannot be tested for every term, because the events have too few different times");
+    }
   }
 
   /** Says what became of each predictor that has no estimate, or that some site lacks. */
@@ -209,7 +258,9 @@ final class Estimates {
         continue;
       }
       if (!fitted.contains(i)) {
-        references.put(each.column(), Objects.requireNonNull(each.level()));
+        if (each.level() != null) {
+          references.put(each.column(), each.level());
+        }
       } else if (!fit.terms().contains(i)) {
         aliased.add(each.name());
         warnings.add(
@@ -236,7 +287,10 @@ final class Estimates {
   private String formula() {
     AnalysisRules rules = plan.rules();
     StringJoiner right = new StringJoiner(" + ").setEmptyValue("1");
-    rules.covariates().stream().map(Variable::name).forEach(right::add);
+    rules.covariates().stream().map(Factor::formula).forEach(right::add);
+    Interaction.of(rules)
+        .forEach(
+            pair -> right.add(Factor.formula(pair.first()) + ":" + Factor.formula(pair.second())));
     if (method == Method.COX) {
       return "Surv(%s, %s) ~ %s + strata(site)"
           .formatted(rules.time(), rules.event().name(), right);
@@ -250,6 +304,6 @@ final class Estimates {
     if (rules.offset() != null) {
       right.add("offset(" + rules.offset() + ")");
     }
-    return rules.outcome().name() + " ~ " + right;
+    return Factor.formula(rules.outcome()) + " ~ " + right;
   }
 }

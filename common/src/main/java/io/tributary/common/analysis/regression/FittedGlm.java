@@ -6,6 +6,9 @@ import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.AnalysisRules.Variable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.DoubleUnaryOperator;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
 
 /** Predicts the outcome's mean, as R's {@code predict(type = "response")}. */
 final class FittedGlm implements FittedModel {
@@ -13,11 +16,12 @@ final class FittedGlm implements FittedModel {
   private final List<String> aliased;
   private final List<Variable> inputs;
   private final List<List<String>> levels;
-  private final double intercept;
-  private final double[][] coefficients; // by input and level
+  private final List<String> names;
+  private final List<ToDoubleFunction<double[]>> summands = new ArrayList<>();
 
-  FittedGlm(AnalysisRules rules, Regression fit, List<String> sites) {
+  FittedGlm(AnalysisRules rules, Estimates estimates, List<String> sites) {
     this.rules = rules;
+    Regression fit = estimates.regression();
     aliased = fit.aliased();
     inputs = new ArrayList<>(rules.variables());
     inputs.remove(rules.outcome());
@@ -25,15 +29,30 @@ final class FittedGlm implements FittedModel {
       inputs.add(new Variable(Predictor.SITE_COLUMN, sites, null));
     }
     levels = inputs.stream().map(Variable::levels).toList();
-    coefficients =
-        levels.stream().map(of -> new double[Math.max(1, of.size())]).toArray(double[][]::new);
-    intercept = fit.terms().get(0).estimate();
-    List<String> names = inputs.stream().map(Variable::name).toList();
-    for (Regression.Term term : fit.terms().subList(1, fit.terms().size())) {
-      int c = names.indexOf(term.column());
-      coefficients[c][term.level() == null ? 0 : levels.get(c).indexOf(term.level())] =
-          term.estimate();
+    names = inputs.stream().map(Variable::name).toList();
+    for (int i = 0; i < fit.terms().size(); i++) {
+      summands.add(summand(estimates.predictor(i), fit.terms().get(i).estimate()));
     }
+    if (rules.offset() != null) {
+      summands.add(row -> row[names.indexOf(rules.offset())]);
+    }
+    if (rules.exposure() != null) {
+      summands.add(row -> StrictMath.log(row[names.indexOf(rules.exposure())]));
+    }
+  }
+
+  private ToDoubleFunction<double[]> summand(Predictor predictor, double coefficient) {
+    if (predictor.kind() == Predictor.Kind.SITE) {
+      return row -> row[row.length - 1] == predictor.place() ? coefficient : 0;
+    }
+    ToDoubleFunction<double[]> product = row -> coefficient;
+    for (Factor factor : predictor.factors()) {
+      ToDoubleFunction<double[]> before = product;
+      DoubleUnaryOperator function = factor.function();
+      int input = inputs.indexOf(factor.variable());
+      product = row -> before.applyAsDouble(row) * function.applyAsDouble(row[input]);
+    }
+    return product;
   }
 
   @Override
@@ -48,28 +67,15 @@ final class FittedGlm implements FittedModel {
 
   @Override
   public double[] predict(double[] row) {
-    double eta = intercept;
-    for (int c = 0; c < row.length; c++) {
-      eta += contribution(c, row[c]);
+    double eta = DoubleStream.of(row).anyMatch(Double::isNaN) ? Double.NaN : 0;
+    for (ToDoubleFunction<double[]> summand : summands) {
+      eta += summand.applyAsDouble(row);
     }
     return switch (rules.method()) {
       case LOGISTIC -> FittedModel.ofLogOdds(eta);
       case POISSON -> new double[] {StrictMath.exp(eta)};
       default -> new double[] {eta};
     };
-  }
-
-  private double contribution(int input, double value) {
-    String name = inputs.get(input).name();
-    if (Double.isNaN(value) || name.equals(rules.offset())) {
-      return value;
-    }
-    if (name.equals(rules.exposure())) {
-      return StrictMath.log(value);
-    }
-    return levels.get(input).isEmpty()
-        ? coefficients[input][0] * value
-        : coefficients[input][(int) value];
   }
 
   @Override
@@ -79,12 +85,17 @@ final class FittedGlm implements FittedModel {
       String name = inputs.get(c).name();
       if (name.equals(rules.exposure()) && row[c] < 0) {
         notes.add(name + " is negative");
+      } else if (inputs.get(c).log() != null && row[c] <= 0) {
+        notes.add(name + " is not above 0, and has no logarithm");
       } else if (!levels.get(c).isEmpty() && !Double.isNaN(row[c])) {
         String term = name + "=" + levels.get(c).get((int) row[c]);
         if (aliased.contains(term)) {
           notes.add(term + " has no estimate: taken as the reference level");
         }
       }
+    }
+    if (rules.outcome().log() != null) {
+      notes.add("the prediction is of " + Factor.term(rules.outcome()));
     }
     return notes;
   }

@@ -36,7 +36,10 @@ final class GlmLikelihood {
 
   /** A linear model's offset is taken from its outcome. */
   static double[] outcome(AnalysisRules rules, SiteRows rows) {
-    double[] given = rows.column(rules.outcome().name());
+    double[] given =
+        DoubleStream.of(rows.column(rules.outcome().name()))
+            .map(y -> Factor.transformed(rules.outcome(), y))
+            .toArray();
     return rules.method() == Method.LINEAR
         ? Vectors.combined(
             new double[][] {given, offset(rules, rows)}, new double[] {1, -1}, given.length)

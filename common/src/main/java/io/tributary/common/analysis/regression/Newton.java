@@ -5,7 +5,9 @@ import io.tributary.common.analysis.Analysis.Progress;
 import io.tributary.common.analysis.Cholesky;
 import io.tributary.common.model.AnalysisRules.Method;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -128,10 +130,26 @@ record Newton(
     return drifts > 1 || lastRound ? next.diverged(longer, names) : new Analysis.Next<>(next);
   }
 
+  /** Solves Bz = v for a converged fit, whose basis B is an upper triangle. */
+  double[] inBasis(double[] vector) {
+    double[] solved = new double[vector.length];
+    for (int i = vector.length - 1; i >= 0; i--) {
+      solved[i] = (vector[i] - Vectors.dot(basisRow(i), solved)) / basis.get(i).get(i);
+    }
+    return solved;
+  }
+
+  /** The places of the coefficients of each term of the formula. */
+  Map<String, List<Integer>> byTerm(List<Predictor> predictors) {
+    return IntStream.range(0, terms.size())
+        .boxed()
+        .collect(
+            Collectors.groupingBy(
+                i -> predictors.get(terms.get(i)).term(), LinkedHashMap::new, Collectors.toList()));
+  }
+
   private double[] basisRow(int term) {
-    return basis.isEmpty()
-        ? IntStream.range(0, terms.size()).mapToDouble(i -> i == term ? 1 : 0).toArray()
-        : Vectors.array(basis.get(term));
+    return basis.isEmpty() ? Vectors.unit(term, terms.size()) : Vectors.array(basis.get(term));
   }
 
   private static double[] moves(List<Double> from, List<Double> to) {

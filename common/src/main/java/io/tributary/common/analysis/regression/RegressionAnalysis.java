@@ -45,6 +45,10 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
     }
   }
 
+  private boolean testsHazards() {
+    return plan.rules().proportionalHazardsTest() != null;
+  }
+
   @Override
   public int mostRounds() {
     return MOST_ROUNDS;
@@ -52,20 +56,24 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
 
   @Override
   public int mostWords() {
-    return Math.max(words(1), words(2));
+    return Math.max(words(1), Math.max(words(2), words(3)));
   }
 
   @Override
   public int words(int round) {
     return round == 1
-        ? Census.words(plan) + RegressionRules.pooledWords(plan.rules())
-        : Derivatives.numbers(size) * SumWriter.REAL_WORDS
+        ? Census.words(plan) + RegressionRules.pooledWords(plan)
+        : Derivatives.numbers(size)
+                * SumWriter.REAL_WORDS
+                * (round > 2 && testsHazards() ? HazardsTest.POWERS : 1)
             + (round == 2 ? plan.sites() * SiteFacts.words(plan) : 0);
   }
 
   @Override
   public int mostStateBytes() {
-    return (plan.rules().variables().size() + 1) * RowCounts.ENTRY_BYTES
+    return (plan.rules().columnNames().size() + 1 + (testsHazards() ? 2 * size : 0))
+            * RowCounts.ENTRY_BYTES
+        + Predictor.derived(plan).size() * 4 * StateCodec.NUMBER_BYTES
         + (size + 4) * (size + plan.sites() + 4) * StateCodec.NUMBER_BYTES;
   }
 
@@ -86,8 +94,11 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
         Release.ofRowCounts(rules),
         new Release(
             "round 1",
-            "sum and sum of squares of the outcome and of each numeric covariate",
-            2 + 2 * rules.covariates().stream().filter(each -> each.values() == null).count()),
+            "sum and sum of squares of the outcome and of each numeric term",
+            2
+                + 2
+                    * (rules.covariates().stream().filter(Predictor::isPlainNumber).count()
+                        + Predictor.derived(plan).size())),
         new Release(
             "round 1",
             "total exposure, and the saturated log-likelihood",
@@ -98,19 +109,25 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
             rules.covariates().stream().mapToInt(each -> each.levels().size()).sum()),
         new Release(
             "round 1",
-            "rows of each level, and rows in which a number is not 0, or not 1",
-            RegressionRules.pooledWords(rules)),
+            plan.hasFirstFormat()
+                ? "rows of each level, and rows in which a number is not 0, or not 1"
+                : "rows of each level, and a hashed histogram of each number",
+            RegressionRules.pooledWords(plan)),
         new Release(
             "later rounds", "deviance and score at the coordinator's coefficients", 1L + size),
         new Release(
             "later rounds",
             "information matrix: weighted sums of the products of any two terms",
-            Cholesky.entries(size)));
+            Cholesky.entries(size)),
+        new Release(
+            "last round",
+            "score and information again, weighted by the time of each event and by its square",
+            testsHazards() ? 2L * Derivatives.numbers(size) : 0));
   }
 
   @Override
   public RegressionState first() {
-    return new RegressionState(null, null, List.of());
+    return new RegressionState(null, null, List.of(), null);
   }
 
   @Override
@@ -126,6 +143,12 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
     if (census == null || newton == null) {
       return counted(sums);
     }
+    List<Predictor> predictors = Predictor.all(plan.rules(), sites);
+    if (state.hazards() != null) {
+      return new Done<>(
+          new RegressionState(
+              census, newton, state.sites(), HazardsTest.of(newton, predictors, sums)));
+    }
     AnalysisRules.Method method = plan.rules().method();
     Derivatives here = new Derivatives(newton.terms().size(), sums);
     if (method == AnalysisRules.Method.LINEAR
@@ -139,14 +162,11 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
         round == 2 && !plan.masked()
             ? sites.stream().map(any -> SiteFacts.read(plan, sums)).toList()
             : state.sites();
-    return newton
-        .next(
-            here,
-            method,
-            census.rows().used(),
-            Predictor.all(plan.rules(), sites),
-            round == MOST_ROUNDS)
-        .map(next -> new RegressionState(census, next, facts));
+    Progress<Newton> step =
+        newton.next(here, method, census.rows().used(), predictors, round == MOST_ROUNDS);
+    return step instanceof Done<Newton> fit && testsHazards()
+        ? new Next<>(new RegressionState(census, fit.state(), facts, new HazardsTest(null)))
+        : step.map(next -> new RegressionState(census, next, facts, null));
   }
 
   private Progress<RegressionState> counted(SumReader sums) {
@@ -163,7 +183,8 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
             new RegressionState(
                 census,
                 Newton.start(census.fitted(plan), census.nullIntercept(plan.rules().method())),
-                List.of()));
+                List.of(),
+                null));
   }
 
   @Override
@@ -176,7 +197,6 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
   public Optional<FittedModel> model(RegressionState state, List<String> sites) {
     return plan.rules().method() == AnalysisRules.Method.COX
         ? Optional.empty()
-        : Optional.of(
-            new FittedGlm(plan.rules(), new Estimates(plan, state, sites).regression(), sites));
+        : Optional.of(new FittedGlm(plan.rules(), new Estimates(plan, state, sites), sites));
   }
 }

@@ -4,7 +4,6 @@ import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.FollowUp;
 import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.SumReader;
-import io.tributary.common.analysis.SumWriter;
 import io.tributary.common.analysis.Verdict;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.AnalysisRules.Method;
@@ -27,15 +26,16 @@ final class RegressionRules {
   static List<Verdict> atSite(AnalysisPlan plan, SiteRows rows, int least) {
     AnalysisRules rules = plan.rules();
     List<Verdict> verdicts =
-        new ArrayList<>(
-            disclosure(
-                plan,
-                rows.count(),
-                least,
-                variable ->
-                    variable.values() == null
-                        ? new long[] {exceptions(rows.column(variable.name()))}
-                        : rows.levelCounts(variable)));
+        new ArrayList<>(disclosure(plan, rows.count(), least, check -> check.in(rows, least)));
+    for (Variable variable : rules.variables()) {
+      if (variable.log() != null) {
+        verdicts.add(
+            Verdict.of(
+                variable.name() + " is above 0, as its logarithm needs",
+                DoubleStream.of(rows.column(variable.name())).allMatch(value -> value > 0),
+                "mend these rows, or take knots in place of log"));
+      }
+    }
     if (rules.method() == Method.COX) {
       verdicts.add(FollowUp.verdict(rows, rules.time()));
     } else if (rules.method() == Method.POISSON) {
@@ -55,71 +55,24 @@ final class RegressionRules {
     return verdicts;
   }
 
-  /**
-   * The rows that differ from the value that most rows have (Boyer and Moore's vote); 0 if there is
-   * no such value.
-   */
-  private static long exceptions(double[] values) {
-    double usual = 0;
-    int lead = 0;
-    for (double value : values) {
-      usual = lead == 0 ? value : usual;
-      lead += value == usual ? 1 : -1;
-    }
-    long others = unlike(values, usual);
-    return 2 * others <= values.length ? others : 0;
-  }
-
-  private static long unlike(double[] values, double usual) {
-    return DoubleStream.of(values).filter(value -> value != usual).count();
-  }
-
-  static int pooledWords(AnalysisRules rules) {
-    return rules.poolsCells()
-        ? rules.variables().stream().mapToInt(RegressionRules::cells).sum()
+  static int pooledWords(AnalysisPlan plan) {
+    return plan.rules().poolsCells()
+        ? RareRows.of(plan).stream().mapToInt(RareRows::words).sum()
         : 0;
   }
 
-  private static int cells(Variable variable) {
-    return Math.max(2, variable.levels().size());
-  }
-
-  /** Writes the counts that {@link #pooled} judges; those of a number find a rare 0 or 1. */
-  static void writeCells(AnalysisRules rules, SiteRows rows, SumWriter sums) {
-    for (Variable variable : rules.variables()) {
-      double[] values = rows.column(variable.name());
-      sums.wholes(
-          variable.values() == null
-              ? new long[] {unlike(values, 0), unlike(values, 1)}
-              : rows.levelCounts(variable));
-    }
-  }
-
   static List<Verdict> pooled(AnalysisPlan plan, long rows, SumReader sums) {
-    return disclosure(
-        plan, rows, plan.rules().cellBound(), variable -> sums.wholes(cells(variable)));
+    int least = plan.rules().cellBound();
+    return disclosure(plan, rows, least, check -> check.in(sums, least));
   }
 
   private static List<Verdict> disclosure(
-      AnalysisPlan plan, long rows, int least, Function<Variable, long[]> cells) {
+      AnalysisPlan plan, long rows, int least, Function<RareRows, List<String>> breaches) {
     if (least == 1) {
       return List.of();
     }
-    List<String> rare = new ArrayList<>();
-    for (Variable variable : plan.rules().variables()) {
-      long[] counts = cells.apply(variable);
-      for (int i = 0; i < counts.length; i++) {
-        if (Verdict.isSmall(counts[i], least)) {
-          rare.add(
-              variable.values() == null
-                  ? variable.name() + " is the same in nearly all rows: leave it out"
-                  : variable.name()
-                      + "="
-                      + variable.levels().get(i)
-                      + " is rarer: merge it with another value, or leave the column out");
-        }
-      }
-    }
+    List<String> rare =
+        RareRows.of(plan).stream().map(breaches).flatMap(List::stream).distinct().toList();
     // Within one site, all site effects are the intercept.
     int coefficients =
         Predictor.coefficients(plan) - (plan.rules().showsSites() ? plan.sites() - 1 : 0);

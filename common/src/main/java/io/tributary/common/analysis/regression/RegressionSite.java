@@ -41,13 +41,19 @@ final class RegressionSite implements Analysis.Site<RegressionState> {
     if (round == 1) {
       Census.write(plan, all, rows, sums);
       if (plan.rules().poolsCells()) {
-        RegressionRules.writeCells(plan.rules(), rows, sums);
+        RareRows.of(plan).forEach(check -> check.write(rows, sums));
       }
       return;
     }
-    derivatives(
-            Objects.requireNonNull(state.census()), Objects.requireNonNull(state.newton()), place)
-        .write(sums);
+    boolean tests = state.hazards() != null && plan.rules().proportionalHazardsTest() != null;
+    for (int power = 0; power < (tests ? HazardsTest.POWERS : 1); power++) {
+      derivatives(
+              Objects.requireNonNull(state.census()),
+              Objects.requireNonNull(state.newton()),
+              place,
+              power)
+          .write(sums);
+    }
     if (round == 2 && !plan.masked()) {
       sums.skip(place * RegressionState.SiteFacts.words(plan));
       sums.whole(rows.count());
@@ -55,7 +61,8 @@ final class RegressionSite implements Analysis.Site<RegressionState> {
     }
   }
 
-  private Derivatives derivatives(Census census, Newton newton, int place) {
+  /** In a Cox regression, each event is weighted by this power of its time. */
+  private Derivatives derivatives(Census census, Newton newton, int place, int power) {
     Checks.range("the number of terms", newton.terms().size(), 0, Predictor.coefficients(plan));
     List<Predictor> predictors = Predictor.all(plan);
     double[][] x =
@@ -85,6 +92,7 @@ final class RegressionSite implements Analysis.Site<RegressionState> {
             by,
             rows.column(rules.event().name()),
             followUp.ends(),
-            rules.ties() != AnalysisRules.Ties.BRESLOW);
+            rules.ties() != AnalysisRules.Ties.BRESLOW,
+            row -> power == 0 ? 1 : StrictMath.pow(rows.column(rules.time())[row], power));
   }
 }

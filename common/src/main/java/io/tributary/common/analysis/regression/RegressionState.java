@@ -1,5 +1,6 @@
 package io.tributary.common.analysis.regression;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.SumReader;
 import java.util.List;
@@ -10,9 +11,13 @@ import org.jspecify.annotations.Nullable;
  * Where a regression stands; all is absent in round 1.
  *
  * @param sites what each has told of itself in round 2; nothing under masks
+ * @param hazards the test of proportional hazards, once the fit has converged
  */
 public record RegressionState(
-    @Nullable Census census, @Nullable Newton newton, List<SiteFacts> sites) {
+    @Nullable Census census,
+    @Nullable Newton newton,
+    List<SiteFacts> sites,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable HazardsTest hazards) {
   /** A site's complete rows, and the {@link Predictor}s whose level it lacks. */
   record SiteFacts(long rows, List<Integer> lacking) {
     static int words(AnalysisPlan plan) {

@@ -11,6 +11,12 @@ final class Vectors {
     return values.stream().mapToDouble(value -> value).toArray();
   }
 
+  static double[] unit(int axis, int length) {
+    double[] unit = new double[length];
+    unit[axis] = 1;
+    return unit;
+  }
+
   static List<Double> list(double[] values) {
     return DoubleStream.of(values).boxed().toList();
   }

@@ -43,7 +43,7 @@ public final class AnalysisReport {
     if (findings instanceof BoostedTrees trees) {
       return new TreesView(rules, trees);
     }
-    return new TableOneView((TableOne) findings);
+    return new TableOneView(rules, (TableOne) findings);
   }
 
   /** Of a model directory; empty unless it holds an analysis that has a result. */

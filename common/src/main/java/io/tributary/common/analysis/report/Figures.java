@@ -20,7 +20,14 @@ final class Figures {
   private static final double LEAST_P = 2e-16;
   private static final int MOST_DIGITS = 15;
 
+  static final Figure WITHHELD = new Figure(null, "withheld");
+
   private Figures() {}
+
+  /** A count, which is null if it is withheld. */
+  static Figure count(@Nullable Long count) {
+    return count == null ? WITHHELD : new Figure(count, count.toString());
+  }
 
   /** At least four significant digits; NA for null. */
   static Figure figure(@Nullable Double value) {
@@ -67,12 +74,12 @@ final class Figures {
   }
 
   /** One table of the tests; none without any. */
-  static List<Section> tests(List<ChiSquaredTest> tests) {
+  static List<Section> tests(String title, List<ChiSquaredTest> tests) {
     return tests.isEmpty()
         ? List.of()
         : List.of(
             new Sheet.Table(
-                "Tests",
+                title,
                 List.of("test", "chi-squared", "df", "p"),
                 tests.stream()
                     .map(test -> row(test.name(), figure(test.statistic()), test.df(), p(test.p())))

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A regression: coefficients, ratios, a forest plot and the fit. */
 record RegressionView(AnalysisRules rules, Regression fit) implements FindingsView {
@@ -35,19 +36,43 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
         "events",
         fit.events() == null ? null : fit.events() + " with " + outcome(),
         "reference levels",
-        fit.references().isEmpty() ? null : Figures.pairs(fit.references()));
+        fit.references().isEmpty() ? null : Figures.pairs(fit.references()),
+        "proportional hazards",
+        rules.method() == Method.COX && rules.proportionalHazardsTest() == null
+            ? "not tested; state analysis.proportional-hazards-test: true"
+            : null);
+  }
+
+  private static String described(AnalysisRules.Variable column) {
+    return (column.log() == null ? "" : "the natural logarithm of ")
+        + column.name()
+        + (column.knots() == null
+            ? ""
+            : column.knots().stream()
+                .map(knot -> Figures.exact(knot).text())
+                .collect(
+                    Collectors.joining(", ", " (as a natural cubic spline with knots at ", ")")));
+  }
+
+  /** The coefficient of a spline's basis function is no effect that anybody could read. */
+  private boolean isEffect(Term term) {
+    return !term.term().equals(Regression.INTERCEPT)
+        && rules.covariates().stream()
+            .noneMatch(
+                each ->
+                    each.knots() != null
+                        && (":" + term.column() + ":").contains(":" + each.name() + ":"));
   }
 
   private String outcome() {
     AnalysisRules.Variable outcome = rules.method() == Method.COX ? rules.event() : rules.outcome();
-    return outcome.name() + (outcome.levels().isEmpty() ? "" : " = " + outcome.levels().get(1));
+    return described(outcome) + (outcome.levels().isEmpty() ? "" : " = " + outcome.levels().get(1));
   }
 
   @Override
   public List<Section> sections() {
     List<Section> sections = new ArrayList<>(List.of(coefficients()));
-    List<Term> effects =
-        fit.terms().stream().filter(term -> !term.term().equals(Regression.INTERCEPT)).toList();
+    List<Term> effects = fit.terms().stream().filter(this::isEffect).toList();
     if (!effects.isEmpty()) {
       if (fit.ratio() != null) {
         sections.add(ratios(effects));
@@ -69,7 +94,9 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
                   .toList()));
     }
     sections.add(goodness());
-    sections.addAll(Figures.tests(fit.tests()));
+    sections.addAll(Figures.tests("Tests", fit.tests()));
+    sections.addAll(Figures.tests("Joint Wald tests", fit.termTests()));
+    sections.addAll(Figures.tests("Proportional hazards", fit.proportionalHazards()));
     return sections;
   }
 
@@ -168,7 +195,7 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
   public String methods() {
     String covariates =
         rules.covariates().stream()
-            .map(AnalysisRules.Variable::name)
+            .map(RegressionView::described)
             .collect(Collectors.joining(", "));
     StringBuilder text =
         new StringBuilder(
@@ -177,6 +204,16 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
                 + (covariates.isEmpty()
                     ? ", without covariates."
                     : ", with the covariates " + covariates + "."));
+    Stream.ofNullable(rules.interactions())
+        .flatMap(List::stream)
+        .forEach(
+            pair ->
+                text.append(
+                    " The model had the interaction of " + String.join(" and ", pair) + "."));
+    if (!fit.proportionalHazards().isEmpty()) {
+      text.append(
+          " Proportional hazards were assessed by the score test of Grambsch and Therneau, against effects that are linear in time.");
+    }
     if (rules.exposure() != null || rules.offset() != null) {
       text.append(
           " The offset was "

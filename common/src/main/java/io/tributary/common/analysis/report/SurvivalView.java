@@ -38,15 +38,20 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
   public List<Section> sections() {
     List<Section> sections = new ArrayList<>();
     List<Curve> curves = found.curves();
-    for (int first = 0; first < curves.size(); first += Sheet.Chart.MOST_LINES) {
+    boolean drawable = curves.stream().anyMatch(curve -> !drawn(curve).points().isEmpty());
+    for (int first = 0; drawable && first < curves.size(); first += Sheet.Chart.MOST_LINES) {
       sections.add(
           new ProbabilityPlot(
               "Survival curves" + (first == 0 ? "" : ", from group " + (first + 1)),
-              ProbabilityPlot.Kind.SURVIVAL,
+              isThinned() ? ProbabilityPlot.Kind.THINNED_SURVIVAL : ProbabilityPlot.Kind.SURVIVAL,
               rules.time(),
               "survival probability",
               curves.stream().skip(first).limit(Sheet.Chart.MOST_LINES).map(this::drawn).toList(),
-              "Shaded: pointwise " + level() + " confidence intervals."));
+              (isThinned() ? "Survival between the points is withheld. Bars" : "Shaded")
+                  + ": pointwise "
+                  + level()
+                  + " confidence intervals."
+                  + (isThinned() ? " A dash is a withheld count." : "")));
     }
     sections.add(
         new Sheet.Table(
@@ -58,39 +63,77 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
                         row(
                             name(curve),
                             curve.rows(),
-                            curve.events(),
-                            time(curve.median()),
-                            time(curve.medianLower()),
-                            time(curve.medianUpper())))
+                            Figures.count(curve.events()),
+                            median(curve, curve.median()),
+                            median(curve, curve.medianLower()),
+                            median(curve, curve.medianUpper())))
                 .toList()));
     sections.addAll(
         Figures.tests(
+            "Tests",
             Stream.of(found.logRank(), found.stratifiedLogRank())
                 .filter(Objects::nonNull)
                 .toList()));
-    sections.add(lifeTable());
+    if (drawable) {
+      sections.add(numbersAtRisk());
+    }
+    if (!found.times().isEmpty()) {
+      sections.add(lifeTable());
+    }
     return sections;
+  }
+
+  private boolean isThinned() {
+    return found.curves().stream().anyMatch(Curve::thinned);
+  }
+
+  private Section numbersAtRisk() {
+    return new Sheet.Table(
+        "Numbers at risk",
+        Stream.concat(
+                Stream.of("group"),
+                found.curves().get(0).numbersAtRisk().stream()
+                    .map(at -> Figures.exact(at.time()).text()))
+            .toList(),
+        found.curves().stream()
+            .map(
+                curve ->
+                    Stream.<Object>concat(
+                            Stream.of(name(curve)),
+                            curve.numbersAtRisk().stream().map(at -> Figures.count(at.count())))
+                        .toList())
+            .toList());
   }
 
   private String name(Curve curve) {
     return (rules.group() == null ? "" : rules.group().name() + "=") + curve.group();
   }
 
-  private static Figure time(@Nullable Double time) {
-    return time == null ? new Figure(null, "not reached") : Figures.exact(time);
+  private static Figure median(Curve curve, @Nullable Double time) {
+    if (time != null) {
+      return Figures.exact(time);
+    }
+    return curve.medianWithheld() ? Figures.WITHHELD : new Figure(null, "not reached");
   }
 
   private ProbabilityPlot.Curve drawn(Curve curve) {
+    List<ProbabilityPlot.Point> points = new ArrayList<>();
+    for (SurvivalCurves.Point point : curve.points()) {
+      Double survival = point.survival();
+      if (survival != null) {
+        points.add(
+            new ProbabilityPlot.Point(
+                point.time(),
+                survival,
+                Objects.requireNonNullElse(point.lower(), survival),
+                Objects.requireNonNullElse(point.upper(), survival)));
+      }
+    }
     return new ProbabilityPlot.Curve(
         name(curve),
-        curve.points().stream()
-            .map(
-                point ->
-                    new ProbabilityPlot.Point(
-                        point.time(),
-                        point.survival(),
-                        Objects.requireNonNullElse(point.lower(), point.survival()),
-                        Objects.requireNonNullElse(point.upper(), point.survival())))
+        points,
+        curve.numbersAtRisk().stream()
+            .map(at -> new ProbabilityPlot.AtRisk(at.time(), Objects.toString(at.count(), "–")))
             .toList());
   }
 
@@ -101,11 +144,11 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
         rows.add(
             row(
                 name(curve),
-                time(point.time()),
-                point.atRisk(),
+                Figures.exact(point.time()),
+                Figures.count(point.atRisk()),
                 point.events(),
-                point.censored(),
-                figure(point.survival()),
+                Figures.count(point.censored()),
+                point.survival() == null ? Figures.WITHHELD : figure(point.survival()),
                 figure(point.standardError()),
                 figure(point.lower()),
                 figure(point.upper())));
@@ -134,11 +177,11 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
                 event(),
                 rules.group() == null ? "" : " for each level of " + rules.group().name(),
                 level(),
-                time(rules.grid().step()),
-                time(rules.grid().end()))
+                Figures.exact(rules.grid().step()),
+                Figures.exact(rules.grid().end()))
         + (found.leastCell() > 1
-            ? " Intervals were merged until each count of events or censorings was zero or at least %s, which left %s."
-                .formatted(found.leastCell(), found.times().size())
+            ? " Figures that would show a count of fewer than %s records were withheld; none was altered."
+                .formatted(found.leastCell())
             : "")
         + (found.logRank() == null
             ? ""

@@ -7,6 +7,7 @@ import io.tributary.common.analysis.result.TableOne;
 import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.analysis.result.TableOne.Quantile;
 import io.tributary.common.analysis.result.TableOne.Summary;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Figure;
@@ -23,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Table 1 as journals print it, and the same with one number in each row. */
-record TableOneView(TableOne found) implements FindingsView {
+record TableOneView(AnalysisRules rules, TableOne found) implements FindingsView {
   private static final String WITHHELD = "withheld";
 
   @Override
@@ -36,6 +37,11 @@ record TableOneView(TableOne found) implements FindingsView {
     return Sheet.facts(
         "percentages",
         "of the rows with a value",
+        "SMD",
+        hasGroups()
+            ? "absolute standardised mean difference"
+                + (found.groups().size() > 2 ? ", averaged over all pairs of groups" : "")
+            : null,
         "a..b",
         hasRanges() ? "the quartile lies in this range" : null);
   }
@@ -49,20 +55,54 @@ record TableOneView(TableOne found) implements FindingsView {
   }
 
   private Stream<Part> parts() {
-    return Stream.concat(Stream.of(found.all()), found.sites().stream());
+    return Stream.of(
+            Stream.of(found.all()),
+            found.groups().stream()
+                .map(
+                    group ->
+                        new Part(
+                            rules.group().name() + "=" + group.name(),
+                            group.rows(),
+                            group.columns())),
+            found.sites().stream())
+        .flatMap(some -> some);
+  }
+
+  private boolean hasGroups() {
+    return !found.groups().isEmpty();
+  }
+
+  private Figure difference(int column) {
+    Double value = found.standardisedDifferences().get(found.all().columns().get(column).name());
+    if (value != null) {
+      return new Figure(value, String.format(Locale.ROOT, "%.3f", value));
+    }
+    return found.groups().stream().anyMatch(group -> group.columns().get(column).withholds())
+        ? Figures.WITHHELD
+        : figure(null);
+  }
+
+  /** Ends a line with its cell of the column SMD, if the table has one. */
+  private <T> List<T> ended(List<T> line, T last) {
+    return hasGroups() ? Stream.concat(line.stream(), Stream.of(last)).toList() : line;
   }
 
   @Override
   public List<Section> sections() {
     List<List<Object>> rows = new ArrayList<>();
-    rows.add(line("n", parts().map(part -> new Figure(part.rows(), Long.toString(part.rows())))));
+    rows.add(ended(line("n", parts().map(part -> Figures.count(part.rows()))), ""));
     for (int column = 0; column < found.all().columns().size(); column++) {
-      rows.addAll(lines(column));
+      List<List<Object>> lines = lines(column);
+      for (int i = 0; i < lines.size(); i++) {
+        rows.add(ended(lines.get(i), i == 0 ? difference(column) : ""));
+      }
     }
     return List.of(
         new Sheet.Table(
             "Table 1",
-            Stream.concat(Stream.of("characteristic"), parts().map(Part::name)).toList(),
+            ended(
+                Stream.concat(Stream.of("characteristic"), parts().map(Part::name)).toList(),
+                "SMD"),
             rows));
   }
 
@@ -154,6 +194,14 @@ record TableOneView(TableOne found) implements FindingsView {
                                     : Figures.exact(value.doubleValue()).text()))));
       }
     }
+    for (int column = 0; hasGroups() && column < found.all().columns().size(); column++) {
+      rows.add(
+          row(
+              found.all().name(),
+              found.all().columns().get(column).name(),
+              "SMD",
+              difference(column)));
+    }
     return List.of(
         new Sheet.Table("Table 1 values", List.of("site", "column", "statistic", "value"), rows));
   }
@@ -186,6 +234,10 @@ record TableOneView(TableOne found) implements FindingsView {
   @Override
   public String methods() {
     return "We describe continuous variables by mean, standard deviation, median and quartiles, and categorical variables by counts and percentages of the records with a value."
+        + (hasGroups()
+            ? " The groups of %s are compared by absolute standardised mean differences, for categories by the method of Yang and Dalton."
+                .formatted(rules.group().name())
+            : "")
         + (hasRanges()
             ? " Where the sites' counts do not determine a quartile, we give a range that contains it."
             : "")

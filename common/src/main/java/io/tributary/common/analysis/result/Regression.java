@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param deviance null for Cox
  * @param tests of all terms together: likelihood ratio, and for Cox also Wald and score; none for a
  *     linear model
+ * @param termTests the Wald test of each spline or interaction that has several coefficients; none
+ *     for a linear model
+ * @param proportionalHazards the test of each term and then the global one, if the job asks for
+ *     them
  */
 public record Regression(
     String formula,
@@ -32,6 +36,8 @@ public record Regression(
     double aic,
     @Nullable Deviance deviance,
     List<ChiSquaredTest> tests,
+    List<ChiSquaredTest> termTests,
+    List<ChiSquaredTest> proportionalHazards,
     List<String> warnings)
     implements Findings {
   /** The name of the constant term. */

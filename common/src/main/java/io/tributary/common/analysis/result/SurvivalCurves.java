@@ -4,11 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kaplan–Meier curves on a time grid.
+ * Kaplan–Meier curves on a time grid. Every number is computed on the whole grid; the disclosure
+ * rules only decide which are shown.
  *
- * @param times the grid after small cells were merged
- * @param logRank on the grid; null without two groups to compare, as the next
- * @param stratifiedLogRank by site, at exact times up to the grid's end
+ * @param times those at which some curve has a point
+ * @param logRank on the grid; null if it is withheld, or without two groups to compare
+ * @param stratifiedLogRank by site, at exact times up to the grid's end; null likewise
  */
 public record SurvivalCurves(
     String formula,
@@ -20,36 +21,49 @@ public record SurvivalCurves(
     @Nullable ChiSquaredTest stratifiedLogRank,
     List<String> warnings)
     implements Findings {
+
   /**
    * The curve of one group, which is {@code all} if the job has none.
    *
-   * @param expected events under the log-rank test's hypothesis
-   * @param median null if it is not reached, as the ends of its interval
-   * @param points one for each time at which somebody is at risk
+   * @param events null if withheld
+   * @param expected events under the log-rank test's hypothesis; null if withheld
+   * @param median null if it is not reached or withheld, as are the ends of its interval
+   * @param medianWithheld whether such a null means withheld
+   * @param thinned whether times between the points are left out, so that the curve may fall there
+   * @param numbersAtRisk at a few round times, which are the same for all curves
    */
   public record Curve(
       String group,
       long rows,
-      long events,
-      double expected,
+      @Nullable Long events,
+      @Nullable Double expected,
       @Nullable Double median,
       @Nullable Double medianLower,
       @Nullable Double medianUpper,
-      List<Point> points) {}
+      boolean medianWithheld,
+      boolean thinned,
+      List<Point> points,
+      List<AtRisk> numbersAtRisk) {}
 
   /**
-   * The end of one interval.
+   * A curve at one time, as R's {@code summary(fit, times)} gives it.
    *
-   * @param atRisk when the interval began
-   * @param standardError Greenwood's; null where survival is 0, as the interval on the log scale
+   * @param atRisk the rows whose time is this one or later; null if withheld
+   * @param events since the point before
+   * @param censored since the point before; null if withheld
+   * @param survival null only where format 1 has merged intervals
+   * @param standardError Greenwood's; null where survival is 0, as is the interval on the log scale
    */
   public record Point(
       double time,
-      long atRisk,
+      @Nullable Long atRisk,
       long events,
-      long censored,
-      double survival,
+      @Nullable Long censored,
+      @Nullable Double survival,
       @Nullable Double standardError,
       @Nullable Double lower,
       @Nullable Double upper) {}
+
+  /** The rows whose time is this one or later; the count is null if withheld. */
+  public record AtRisk(double time, @Nullable Long count) {}
 }

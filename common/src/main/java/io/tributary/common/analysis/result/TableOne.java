@@ -1,6 +1,7 @@
 package io.tributary.common.analysis.result;
 
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,11 +9,20 @@ import org.jspecify.annotations.Nullable;
  * few values leave undefined.
  *
  * @param sites empty unless the job describes each site
+ * @param groups one for each value of the job's group
+ * @param standardisedDifferences between the groups, by column; those that are withheld or
+ *     undefined are absent
  */
 public record TableOne(
-    RowCounts rows, int leastCell, Part all, List<Part> sites, List<String> warnings)
+    RowCounts rows,
+    int leastCell,
+    Part all,
+    List<Part> sites,
+    List<Part> groups,
+    Map<String, Double> standardisedDifferences,
+    List<String> warnings)
     implements Findings {
-  /** One site, or all together. */
+  /** One site, one group, or all together. */
   public record Part(String name, long rows, List<Summary> columns) {}
 
   /**
@@ -30,7 +40,14 @@ public record TableOne(
       @Nullable Quantile lowerQuartile,
       @Nullable Quantile median,
       @Nullable Quantile upperQuartile,
-      List<Level> levels) {}
+      List<Level> levels) {
+    /** Whether its mean, or the count of a level, is withheld. */
+    public boolean withholds() {
+      return levels.isEmpty()
+          ? count > 0 && mean == null
+          : levels.stream().anyMatch(level -> level.count() == null);
+    }
+  }
 
   /** A quantile of R's type 7 lies between these two. They are equal where it is known exactly. */
   public record Quantile(double least, double most) {}

@@ -1,7 +1,9 @@
 package io.tributary.common.analysis.summary;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.Frequencies;
 import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.StateCodec;
 import io.tributary.common.analysis.SumReader;
@@ -15,50 +17,72 @@ import io.tributary.common.analysis.result.TableOne.Quantile;
 import io.tributary.common.analysis.result.TableOne.Summary;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.AnalysisRules.Variable;
 import io.tributary.common.model.Feature;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Table 1: round 1 describes all rows, round 2 each site, and every round goes on with the {@link
- * QuartileSearch}.
+ * Table 1: round 1 describes all rows and each group, round 2 each site, and every round goes on
+ * with the {@link QuartileSearch}.
  */
 public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> {
   /** Of a column or a level in JSON, beside its name. */
   private static final int COLUMN_BYTES = 700;
 
   private static final int LEVEL_BYTES = 40;
+  private static final int MAX_GROUPS = 20;
 
   /**
    * What is known so far.
    *
-   * @param parts all rows, then each site
-   * @param keys of each column's search; none of a category, or of too few values
+   * @param parts all rows, then each group, then each site
+   * @param keys of each column's search, for all rows and then for each group; none of a category,
+   *     or of too few values
+   * @param rows null unless the job leaves out rows with missing values
    */
-  public record State(List<Part> parts, List<List<Long>> keys) {}
+  public record State(
+      List<Part> parts,
+      List<List<Long>> keys,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RowCounts rows) {}
 
+  private final AnalysisPlan plan;
   private final AnalysisRules rules;
+  private final List<String> pooledParts; // all rows, then each group
+  private final int rowCountWords;
   private final List<Variable> columns;
   private final int shownSites;
   private final int numbers;
   private final int partWords;
   private final int siteWords;
 
-  /** Describes each site too, unless the job says otherwise or is masked. */
+  /** Describes each site too, unless the job says otherwise, is masked or has groups. */
   public TableOneAnalysis(AnalysisPlan plan) {
+    this.plan = plan;
     rules = plan.rules();
+    List<String> groups = rules.group() == null ? List.of() : rules.group().levels();
+    Checks.range("the number of analysis.group.values", groups.size(), 0, MAX_GROUPS);
+    pooledParts = Stream.concat(Stream.of("all"), groups.stream()).toList();
+    rowCountWords = SiteRows.required(rules).isEmpty() ? 0 : 2 + rules.columnNames().size();
     columns = rules.columns();
-    shownSites = Objects.requireNonNullElse(rules.bySite(), !plan.masked()) ? plan.sites() : 0;
+    shownSites =
+        Objects.requireNonNullElse(rules.bySite(), !plan.masked() && groups.isEmpty())
+            ? plan.sites()
+            : 0;
     numbers = (int) columns.stream().filter(column -> column.values() == null).count();
     Checks.range("the number of values in analysis.columns", levels(), 0, Feature.MAX_VALUES);
-    partWords = 1 + columns.stream().mapToInt(ColumnSums::words).sum();
+    partWords = 1 + columns.stream().mapToInt(column -> ColumnSums.words(plan, column)).sum();
     siteWords = partWords + columns.size() * ColumnSums.QUARTILE_WORDS;
   }
 
@@ -78,16 +102,19 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
 
   @Override
   public int words(int round) {
-    return numbers * QuartileSearch.WORDS
-        + (round == 1 ? partWords : round == 2 ? shownSites * siteWords : 0);
+    return pooledParts.size() * numbers * QuartileSearch.WORDS
+        + (round == 1
+            ? rowCountWords + pooledParts.size() * partWords
+            : round == 2 ? shownSites * siteWords : 0);
   }
 
   @Override
   public int mostStateBytes() {
-    return (1 + shownSites)
-        * (ConfigReader.toCanonicalJson(columns).length
-            + (columns.size() + 1) * COLUMN_BYTES
-            + levels() * LEVEL_BYTES);
+    return (rowCountWords + pooledParts.size() - 1) * RowCounts.ENTRY_BYTES
+        + (pooledParts.size() + shownSites)
+            * (ConfigReader.toCanonicalJson(columns).length
+                + (columns.size() + 1) * COLUMN_BYTES
+                + levels() * LEVEL_BYTES);
   }
 
   @Override
@@ -97,16 +124,27 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
 
   @Override
   public List<Release> releases() {
+    long parts = pooledParts.size();
+    String byGroup = parts > 1 ? ", in all and by group" : "";
+    boolean sketches = ColumnSums.poolsFrequencies(plan);
     return List.of(
-        new Release(
-            "round 1", "rows, and the rows with a value in each column", 1L + columns.size()),
-        new Release("round 1", "rows of each level, unless withheld", levels()),
-        new Release(
-            "round 1", "sum and sum of squares of each number, unless withheld", 2L * numbers),
+        Kinds.with(Release.ofRowCounts(rules), "numbers", (long) rowCountWords),
         new Release(
             "round 1",
-            "whether each number has more than three different values",
-            rules.poolsCells() ? numbers : 0),
+            "rows, and the rows with a value in each column" + byGroup,
+            parts * (1 + columns.size())),
+        new Release(
+            "round 1", "rows of each level" + byGroup + ", unless withheld", parts * levels()),
+        new Release(
+            "round 1",
+            "sum and sum of squares of each number" + byGroup + ", unless withheld",
+            parts * 2 * numbers),
+        new Release(
+            "round 1",
+            sketches
+                ? "a hashed histogram of each number" + byGroup
+                : "whether each number has more than three different values",
+            rules.poolsCells() ? parts * numbers * (sketches ? Frequencies.WORDS : 1) : 0),
         new Release(
             "round 2",
             "the same under this site's name, and its quartiles",
@@ -115,54 +153,75 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
             "each round",
             "rows up to the coordinator's thresholds, counted in blocks of "
                 + ColumnSums.siteBound(rules),
-            (long) numbers * QuartileSearch.WORDS));
+            parts * numbers * QuartileSearch.WORDS));
   }
 
   @Override
   public State first() {
     return new State(
         List.of(),
-        columns.stream()
+        pooledParts.stream()
+            .flatMap(any -> columns.stream())
             .map(
                 column ->
                     Collections.nCopies(column.values() == null ? QuartileSearch.SEARCHES : 0, 0L))
-            .toList());
+            .toList(),
+        null);
   }
 
   @Override
-  public Site<State> at(SiteRows rows) {
+  public Site<State> at(SiteRows all) {
+    SiteRows rows = all.completeIn(SiteRows.required(rules));
+    List<SiteRows> parts =
+        IntStream.range(0, pooledParts.size())
+            .mapToObj(part -> part == 0 ? rows : rows.withLevel(rules.group(), part - 1))
+            .toList();
+    long[] sizes = parts.stream().mapToLong(SiteRows::count).toArray();
     List<ColumnSums> own =
-        columns.stream().map(column -> new ColumnSums(rules, column, rows)).toList();
+        columns.stream().map(column -> new ColumnSums(plan, column, parts)).toList();
     return new Site<>() {
       @Override
       public List<Verdict> verdicts(int leastCell) {
-        return List.of(
-            Verdict.of(
-                "the site has at least " + leastCell + " rows",
-                rows.count() >= leastCell,
-                "it has fewer"));
+        return leastCell == 1
+            ? List.of()
+            : List.of(
+                rowCountWords == 0
+                    ? Verdict.of(
+                        "the site has at least " + leastCell + " rows",
+                        rows.count() >= leastCell,
+                        "it has fewer")
+                    : Verdict.ofGroups(pooledParts, sizes, leastCell));
+      }
+
+      @Override
+      public boolean withholds() {
+        return own.stream().anyMatch(ColumnSums::withholds);
       }
 
       @Override
       public void answer(State state, int round, int place, SumWriter sums) {
         if (round == 1) {
-          describe(sums);
+          if (rowCountWords > 0) {
+            all.writeCounts(rows.count(), sums);
+          }
+          describe(parts.size(), sums);
         } else if (round == 2 && shownSites > 0) {
           sums.skip(place * siteWords);
-          describe(sums);
+          describe(1, sums);
           own.forEach(column -> column.writeQuartiles(sums));
           sums.skip((shownSites - 1 - place) * siteWords);
         }
-        for (int c = 0; c < columns.size(); c++) {
-          if (columns.get(c).values() == null && !state.keys().get(c).isEmpty()) {
-            own.get(c).writeSearch(state.keys().get(c), round, sums);
+        for (int i = 0; i < parts.size() * columns.size(); i++) {
+          int c = i % columns.size();
+          if (columns.get(c).values() == null && !state.keys().get(i).isEmpty()) {
+            own.get(c).writeSearch(i / columns.size(), state.keys().get(i), round, sums);
           }
         }
       }
 
-      private void describe(SumWriter sums) {
-        sums.whole(rows.count());
-        own.forEach(column -> column.write(sums));
+      private void describe(int count, SumWriter sums) {
+        sums.wholes(Arrays.copyOf(sizes, count));
+        own.forEach(column -> column.write(count, sums));
       }
     };
   }
@@ -170,30 +229,46 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
   @Override
   public Progress<State> next(State state, int round, List<String> sites, SumReader sums) {
     List<Part> parts = new ArrayList<>(state.parts());
+    RowCounts rows = round == 1 && rowCountWords > 0 ? sums.rowCounts(rules) : state.rows();
     if (round == 1) {
-      parts.add(part("all", sums));
+      parts.addAll(parts(pooledParts, sums));
+      Optional<String> obstacle =
+          Verdict.pooledFailure(
+              List.of(
+                  Verdict.ofGroups(
+                      pooledParts,
+                      parts.stream().mapToLong(Part::rows).toArray(),
+                      rules.cellBound())));
+      if (obstacle.isPresent() && !plan.hasFirstFormat()) {
+        return new Failed<>(obstacle.get());
+      }
     } else if (round == 2 && shownSites > 0) {
-      sites.forEach(site -> parts.add(withOwnQuartiles(part(site, sums), sums)));
+      sites.forEach(site -> parts.add(withOwnQuartiles(parts(List.of(site), sums).get(0), sums)));
     }
     List<List<Long>> keys = new ArrayList<>(state.keys());
-    for (int c = 0; c < keys.size(); c++) {
-      if (!keys.get(c).isEmpty()) {
-        long count = parts.get(0).columns().get(c).count();
-        List<Long> narrowed = QuartileSearch.narrowed(keys.get(c), count, round, sums);
-        keys.set(c, QuartileSearch.mayShow(count, rules.cellBound()) ? narrowed : List.of());
+    for (int i = 0; i < keys.size(); i++) {
+      if (!keys.get(i).isEmpty()) {
+        long count = parts.get(i / columns.size()).columns().get(i % columns.size()).count();
+        List<Long> narrowed = QuartileSearch.narrowed(keys.get(i), count, round, sums);
+        keys.set(i, QuartileSearch.mayShow(count, rules.cellBound()) ? narrowed : List.of());
       }
     }
-    return round == mostRounds()
-        ? new Done<>(new State(parts, keys))
-        : new Next<>(new State(parts, keys));
+    State next = new State(parts, keys, rows);
+    return round == mostRounds() ? new Done<>(next) : new Next<>(next);
   }
 
-  private Part part(String name, SumReader sums) {
-    long rows = sums.whole();
-    return new Part(
-        name,
-        rows,
-        columns.stream().map(column -> ColumnSums.read(rules, column, rows, sums)).toList());
+  private List<Part> parts(List<String> names, SumReader sums) {
+    long[] rows = sums.wholes(names.size());
+    List<List<Summary>> byColumn =
+        columns.stream().map(column -> ColumnSums.read(plan, column, rows, sums)).toList();
+    return IntStream.range(0, rows.length)
+        .mapToObj(
+            part ->
+                new Part(
+                    names.get(part),
+                    rows[part],
+                    byColumn.stream().map(column -> column.get(part)).toList()))
+        .toList();
   }
 
   private Part withOwnQuartiles(Part site, SumReader sums) {
@@ -228,27 +303,55 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
             QuartileSearch.found(keys, 2, column.count(), block));
   }
 
+  private Part withPooledQuartiles(State state, int part) {
+    Part found = state.parts().get(part);
+    return new Part(
+        found.name(),
+        found.rows(),
+        IntStream.range(0, columns.size())
+            .mapToObj(
+                c ->
+                    withPooledQuartiles(
+                        found.columns().get(c), state.keys().get(part * columns.size() + c)))
+            .toList());
+  }
+
   @Override
   public Findings findings(State state, List<String> sites) {
-    Part all = state.parts().get(0);
-    List<Part> each = state.parts().subList(1, state.parts().size());
-    List<Summary> pooled =
-        IntStream.range(0, columns.size())
-            .mapToObj(c -> withPooledQuartiles(all.columns().get(c), state.keys().get(c)))
+    List<Part> pooled =
+        IntStream.range(0, pooledParts.size())
+            .mapToObj(part -> withPooledQuartiles(state, part))
             .toList();
+    Part all = pooled.get(0);
+    List<Part> groups = pooled.subList(1, pooled.size());
+    List<Part> each = state.parts().subList(pooled.size(), state.parts().size());
     Map<String, Long> missing = new LinkedHashMap<>();
     Map<String, Long> bySite = new LinkedHashMap<>();
-    pooled.forEach(column -> missing.put(column.name(), column.missing()));
+    all.columns().forEach(column -> missing.put(column.name(), column.missing()));
     each.forEach(site -> bySite.put(site.name(), site.rows()));
-    List<String> warnings = new ArrayList<>();
+    RowCounts rows =
+        Objects.requireNonNullElse(state.rows(), new RowCounts(all.rows(), 0, missing, Map.of()));
+    return new TableOne(
+        Kinds.with(rows, "used-by-site", bySite),
+        rules.cellBound(),
+        all,
+        each,
+        groups,
+        StandardisedDifference.byColumn(groups),
+        warnings(rows, pooled));
+  }
+
+  private List<String> warnings(RowCounts rows, List<Part> pooled) {
+    Map<String, Long> required = new LinkedHashMap<>(rows.missing());
+    required.keySet().retainAll(SiteRows.required(rules));
+    List<String> warnings =
+        new ArrayList<>(Kinds.with(rows, "missing", required).warning().stream().toList());
     List<String> withheld =
         pooled.stream()
-            .filter(
-                column ->
-                    column.levels().isEmpty()
-                        ? column.count() > 0 && column.mean() == null
-                        : column.levels().stream().anyMatch(level -> level.count() == null))
+            .flatMap(part -> part.columns().stream())
+            .filter(Summary::withholds)
             .map(Summary::name)
+            .distinct()
             .toList();
     if (!withheld.isEmpty()) {
       warnings.add(
@@ -266,11 +369,6 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
               + rules.cellBound()
               + " rows, so a quartile of all rows may be known only as a range; analysis.cells: pooled makes it exact");
     }
-    return new TableOne(
-        new RowCounts(all.rows(), 0, missing, bySite),
-        rules.cellBound(),
-        new Part(all.name(), all.rows(), pooled),
-        each,
-        warnings);
+    return warnings;
   }
 }

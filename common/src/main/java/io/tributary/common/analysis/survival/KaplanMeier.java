@@ -2,6 +2,7 @@ package io.tributary.common.analysis.survival;
 
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.AnalysisPlan;
+import io.tributary.common.analysis.FollowUp;
 import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.StateCodec;
 import io.tributary.common.analysis.SumReader;
@@ -10,80 +11,79 @@ import io.tributary.common.analysis.Verdict;
 import io.tributary.common.analysis.result.ChiSquaredTest;
 import io.tributary.common.analysis.result.Findings;
 import io.tributary.common.analysis.result.RowCounts;
-import io.tributary.common.analysis.result.SurvivalCurves;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.AnalysisRules;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Survival curves. Sites first agree on intervals in which none of them has a small cell, and then
- * send their counts.
- *
- * <p>In a round of agreement each site says where the next interval may end, and how it would cut
- * all the rest. The cuts are taken as far as all sites have the same; else the first end that suits
- * all.
+ * Survival curves. With pooled cells, sites send their counts at every time of the grid in one
+ * round. Otherwise a first round finds how far no site has a small cell, and the curves end there.
  */
 public final class KaplanMeier implements Analysis<KaplanMeier.State> {
   private static final int MAX_GROUPS = 20;
-  private static final int COUNT_BYTES = 14;
+  private static final int POINT_BYTES = 300;
+  private static final int CURVE_BYTES = 3_000;
 
   /**
-   * Only the cuts are there before the last round.
+   * Every site gets the state, so it holds only what is published, and never the pooled counts.
    *
-   * @param cuts the agreed points of the job's grid, from 1
-   * @param counts of a {@link LifeTable} with these
+   * @param counted how many of the grid's first times are counted singly; null until that is agreed
    */
   public record State(
-      List<Integer> cuts,
-      List<Long> counts,
+      @Nullable Integer counted,
       @Nullable RowCounts rows,
+      @Nullable Publication shown,
       @Nullable ChiSquaredTest stratified) {}
 
   private final AnalysisRules rules;
   private final List<String> groups;
-  private final double[] points;
+  private final double[] times; // 0, and then the end of each interval
+  private final int siteLeastCell;
 
   /** Checks the number of groups. */
   public KaplanMeier(AnalysisPlan plan) {
     rules = plan.rules();
-    groups = rules.group() == null ? List.of("all") : rules.group().levels();
-    points = rules.grid().points();
-    Checks.range("the number of analysis.group.values", groups.size(), 1, MAX_GROUPS);
+    groups = groups(rules);
+    times =
+        DoubleStream.concat(DoubleStream.of(0), DoubleStream.of(rules.grid().points())).toArray();
+    siteLeastCell = rules.poolsCells() ? 1 : rules.cellBound();
   }
 
-  private boolean sitesAgree() {
-    return !rules.poolsCells() && rules.cellBound() > 1;
+  static List<String> groups(AnalysisRules rules) {
+    List<String> groups = rules.group() == null ? List.of("all") : rules.group().levels();
+    Checks.range("the number of analysis.group.values", groups.size(), 1, MAX_GROUPS);
+    return groups;
   }
 
   private int cells() {
-    return 2 * groups.size() * points.length;
+    return 2 * groups.size() * times.length;
   }
 
   @Override
   public int mostRounds() {
-    return sitesAgree() ? points.length + 1 : 1;
+    return siteLeastCell > 1 ? 2 : 1;
   }
 
   @Override
   public int mostWords() {
     return 2
-        + rules.variables().size()
+        + rules.columnNames().size()
         + LogRank.numbers(groups.size()) * SumWriter.REAL_WORDS
         + cells();
   }
 
   @Override
   public int mostStateBytes() {
-    return (rules.variables().size() + 1) * RowCounts.ENTRY_BYTES
-        + (cells() + points.length) * COUNT_BYTES;
+    return (rules.columnNames().size() + 1) * RowCounts.ENTRY_BYTES
+        + groups.size() * (CURVE_BYTES + times.length * POINT_BYTES);
   }
 
   @Override
@@ -92,142 +92,112 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
   }
 
   @Override
+  public boolean needsMasks() {
+    return rules.poolsCells();
+  }
+
+  @Override
   public List<Release> releases() {
+    String last = "round " + mostRounds();
     return List.of(
         new Release(
-            "first rounds",
-            "for each time of the grid, whether an interval may end there without a small cell",
-            sitesAgree() ? 2L * points.length : 0),
-        Kinds.with(Release.ofRowCounts(rules), "when", "last round"),
-        new Release("last round", "events and censorings by group and interval", cells()),
+            "round 1",
+            "for each time of the grid, whether the counts up to it are free of small cells",
+            siteLeastCell > 1 ? times.length : 0),
+        Kinds.with(Release.ofRowCounts(rules), "when", last),
+        new Release(last, "events and censorings by group and interval", cells()),
         new Release(
-            "last round",
+            last,
             "observed minus expected events by group, and their covariance",
             LogRank.numbers(groups.size())));
   }
 
   @Override
   public State first() {
-    return new State(
-        sitesAgree() ? List.of() : IntStream.rangeClosed(1, points.length).boxed().toList(),
-        List.of(),
-        null,
-        null);
+    return new State(siteLeastCell > 1 ? null : times.length, null, null, null);
+  }
+
+  /** Each of the first times is an interval, and all later ones together are the last. */
+  private List<Integer> cuts(int counted) {
+    return IntStream.rangeClosed(1, times.length)
+        .filter(cut -> cut <= counted || cut == times.length)
+        .boxed()
+        .toList();
   }
 
   @Override
   public Site<State> at(SiteRows rows) {
-    return new SurvivalSite(rules, groups.size(), rows);
+    SiteCounts counts =
+        new SiteCounts(
+            rules, rows, times, (time, point) -> FollowUp.isAfter(time, point, rules.grid()));
+    long allowed =
+        IntStream.range(0, times.length)
+            .takeWhile(i -> counts.table().allows(i, i + 1, siteLeastCell))
+            .count();
+    return new Site<>() {
+      @Override
+      public List<Verdict> verdicts(int leastCell) {
+        return counts.verdicts(leastCell);
+      }
+
+      @Override
+      public boolean withholds() {
+        return allowed < times.length;
+      }
+
+      @Override
+      public void answer(State state, int round, int place, SumWriter sums) {
+        Integer counted = state.counted();
+        if (counted == null) {
+          IntStream.range(0, times.length).forEach(i -> sums.flag(i < allowed));
+        } else {
+          counts.table().requireAllowed(cuts(counted), siteLeastCell);
+          counts.write(cuts(counted), sums);
+        }
+      }
+    };
   }
 
   @Override
   public Progress<State> next(State state, int round, List<String> sites, SumReader sums) {
-    List<Integer> cuts = new ArrayList<>(state.cuts());
-    int from = cuts.isEmpty() ? 0 : cuts.get(cuts.size() - 1);
-    if (from == points.length) {
-      return counted(cuts, sums);
+    Integer counted = state.counted();
+    if (counted == null) {
+      long agreed =
+          LongStream.of(sums.wholes(times.length))
+              .takeWhile(allowing -> allowing == sites.size())
+              .count();
+      return new Next<>(new State((int) agreed, null, null, null));
     }
-    boolean alike = true;
-    for (int to = from + 1; to <= points.length; to++) {
-      long allowing = sums.whole();
-      long cutting = sums.whole();
-      alike &= cutting == 0 || cutting == sites.size();
-      if (alike ? cutting > 0 : (allowing == sites.size() && cuts.size() == state.cuts().size())) {
-        cuts.add(to);
-      }
-    }
-    return new Next<>(new State(cuts, List.of(), null, null));
-  }
-
-  private Progress<State> counted(List<Integer> asked, SumReader sums) {
     RowCounts rows = sums.rowCounts(rules);
     ChiSquaredTest stratified =
         new LogRank(groups.size(), sums).test("log-rank, stratified by site");
-    LifeTable table = new LifeTable(groups.size(), sums.wholes(2 * groups.size() * asked.size()));
-    Optional<String> obstacle = Verdict.pooledFailure(List.of(table.verdict(rules.cellBound())));
+    LifeTable table =
+        new LifeTable(groups.size(), sums.wholes(2 * groups.size() * cuts(counted).size()));
+    Optional<String> obstacle =
+        Verdict.pooledFailure(
+            List.of(Verdict.ofGroups(groups, table.atRisk(0), rules.cellBound())));
     if (obstacle.isPresent() || rows.used() == 0) {
       return new Failed<>(obstacle.orElse("no row is complete. " + rows.warning().orElse("")));
     }
-    List<Integer> kept = table.cuts(0, rules.cellBound());
+    Publication shown =
+        Publication.of(rules, table, DoubleStream.of(times).boxed().toList(), counted);
     return new Done<>(
-        new State(
-            kept.stream().map(cut -> asked.get(cut - 1)).toList(),
-            LongStream.of(table.merged(kept)).boxed().toList(),
-            rows,
-            stratified));
+        new State(counted, rows, shown, Publication.mayTest(rules, table) ? stratified : null));
   }
 
   @Override
   public Findings findings(State state, List<String> sites) {
-    RowCounts rows = Objects.requireNonNull(state.rows());
-    LifeTable table =
-        new LifeTable(groups.size(), state.counts().stream().mapToLong(count -> count).toArray());
-    List<Double> times = state.cuts().stream().map(cut -> points[cut - 1]).toList();
-    LogRank logRank = new LogRank(groups.size());
-    for (int point = 0; point < table.end(); point++) {
-      logRank.add(table.atRisk(point), table.events(point));
-    }
-    List<String> warnings = new ArrayList<>(rows.warning().stream().toList());
-    warnings.add(
-        "times are rounded up to the grid, and follow-up is censored at "
-            + Word.of(rules.grid().end())
-            + ": medians and their bounds are rounded up too, so a coarse grid makes survival look longer");
-    if (times.size() < points.length) {
-      warnings.add(
-          "the grid's %s intervals are merged into %s, so that no count is between 0 and %s%s"
-              .formatted(
-                  points.length,
-                  times.size(),
-                  rules.cellBound(),
-                  rules.poolsCells() ? "" : " at any site; analysis.cells: pooled keeps more"));
-    }
-    List<SurvivalCurves.Curve> curves = new ArrayList<>();
-    for (int g = 0; g < groups.size(); g++) {
-      if (table.atRisk(0)[g] == 0) {
-        warnings.add("the group " + groups.get(g) + " occurs at no site, and has no curve");
-      } else {
-        curves.add(
-            ProductLimit.curve(
-                groups.get(g),
-                ProductLimit.points(table, g, times, rules.confidenceLevel()),
-                logRank.excess(g)));
-      }
-    }
-    curves.forEach(curve -> vagueMedian(curve, state.cuts()).ifPresent(warnings::add));
-    return new SurvivalCurves(
-        "Surv(%s, %s) ~ %s"
-            .formatted(
-                rules.time(),
-                rules.event().name(),
-                rules.group() == null ? "1" : rules.group().name()),
-        rows,
-        rules.cellBound(),
-        times,
-        curves,
-        logRank.test("log-rank"),
-        state.stratified(),
-        warnings);
-  }
-
-  /**
-   * A median in a merged interval can be far too long, with a confidence interval that misses the
-   * true one.
-   */
-  private Optional<String> vagueMedian(SurvivalCurves.Curve curve, List<Integer> cuts) {
-    Double median = curve.median();
-    if (median == null) {
-      return Optional.empty();
-    }
-    int at = (int) cuts.stream().filter(cut -> points[cut - 1] < median).count();
-    int from = at == 0 ? 0 : cuts.get(at - 1);
-    int to = cuts.get(at);
-    return to - from == 1
-        ? Optional.empty()
-        : Optional.of(
-            "do not report the median of %s or its bounds: the curve reaches one half somewhere in the merged interval from %s to %s. Fewer groups or a smaller analysis.least-cell keep more intervals"
-                .formatted(
-                    curve.group(),
-                    from == 0 ? "0" : Word.of(points[from - 1]),
-                    Word.of(points[to - 1])));
+    int counted = Objects.requireNonNull(state.counted());
+    List<String> warnings =
+        counted == times.length
+            ? List.of()
+            : List.of(
+                "survival%s is withheld, with the medians and the unstratified test that need it, because a site has fewer than %s events or censorings in an interval. To get them, state analysis.cells: pooled%s"
+                    .formatted(
+                        counted > 1 ? " after time " + Word.of(times[counted - 1]) : "",
+                        rules.cellBound(),
+                        sites.size() > 2 ? " and privacy.masked: true" : ""));
+    return Objects.requireNonNull(state.shown())
+        .findings(rules, Objects.requireNonNull(state.rows()), state.stratified(), warnings);
   }
 }

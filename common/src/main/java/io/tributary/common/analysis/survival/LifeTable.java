@@ -1,5 +1,6 @@
 package io.tributary.common.analysis.survival;
 
+import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.analysis.Verdict;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,11 +33,21 @@ final class LifeTable {
     return IntStream.range(0, width / 2).mapToLong(g -> count(point, point + 1, 2 * g)).toArray();
   }
 
+  long events(int from, int to, int group) {
+    return count(from, to, 2 * group);
+  }
+
+  long censored(int from, int to, int group) {
+    return count(from, to, 2 * group + 1);
+  }
+
+  long atRisk(int point, int group) {
+    return events(point, end(), group) + censored(point, end(), group);
+  }
+
   /** By group, just after a point. */
   long[] atRisk(int point) {
-    return IntStream.range(0, width / 2)
-        .mapToLong(g -> count(point, end(), 2 * g) + count(point, end(), 2 * g + 1))
-        .toArray();
+    return IntStream.range(0, width / 2).mapToLong(g -> atRisk(point, g)).toArray();
   }
 
   boolean hasSmallCell(int from, int to, int least) {
@@ -47,6 +58,18 @@ final class LifeTable {
   /** Whether an interval may end there: neither it nor all that follows has a small cell. */
   boolean allows(int from, int to, int least) {
     return !hasSmallCell(from, to, least) && !hasSmallCell(to, end(), least);
+  }
+
+  /** Refuses intervals that have a small cell, and returns the end of the last. */
+  int requireAllowed(List<Integer> cuts, int least) {
+    int from = 0;
+    for (int cut : cuts) {
+      if (cut <= from || cut > end() || !allows(from, cut, least)) {
+        throw new SumsRefusedException("the coordinator's grid has a small cell at this site");
+      }
+      from = cut;
+    }
+    return from;
   }
 
   /** The ends of the shortest intervals that may follow each other from a point on. */
@@ -73,6 +96,6 @@ final class LifeTable {
     return Verdict.of(
         "each group has at least " + least + " events or none, and so many censorings or none",
         !hasSmallCell(0, end(), least),
-        "take fewer groups, or another analysis.grid.end");
+        "state analysis.cells: pooled, or take fewer groups or another analysis.grid.end");
   }
 }

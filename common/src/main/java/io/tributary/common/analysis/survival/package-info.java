@@ -1,2 +1,2 @@
-/** Kaplan–Meier curves and the log-rank test, on a time grid without small cells. */
+/** Kaplan–Meier curves and the log-rank test, on a time grid. */
 package io.tributary.common.analysis.survival;

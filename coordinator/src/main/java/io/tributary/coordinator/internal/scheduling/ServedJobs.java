@@ -10,6 +10,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.WireLimits;
@@ -174,8 +175,9 @@ public final class ServedJobs implements Jobs {
 
   // ---- jobs come in ----
 
-  private JobRow add(JobSpec job) {
+  private JobRow add(JobSpec submitted) {
     requireServing();
+    JobSpec job = SummedValues.inNewestFormat(submitted);
     if (job.evaluatesOnTest() && ports.test().isEmpty()) {
       throw UserErrorException.usage(
           "evaluate.on is test, but a coordinator has no data: leave it out and let the sites keep a validation set, or use `tributary simulate --test FILE`");

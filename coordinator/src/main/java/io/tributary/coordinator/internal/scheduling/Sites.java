@@ -216,7 +216,7 @@ public final class Sites {
       table.features().forEach(feature -> check.columns().add(feature.name()));
       check.columns().add(table.label().name());
     } else if (job.analysis() != null) {
-      job.analysis().variables().forEach(variable -> check.columns().add(variable.name()));
+      check.columns().addAll(job.analysis().columnNames());
     }
     Envelope request =
         Envelope.newBuilder()

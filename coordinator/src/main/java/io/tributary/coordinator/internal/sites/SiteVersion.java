@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
@@ -31,6 +32,9 @@ public record SiteVersion(List<String> capabilities) {
                     job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
                     job.masksUpdates() ? Caller.MASKED_SUMS : null,
                     job.analysis() != null ? Caller.ANALYSES : null,
+                    job.analysis() != null && !SummedValues.plan(job).hasFirstFormat()
+                        ? Caller.ANALYSES_2
+                        : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.correctsExternally() ? Caller.CORRECTIONS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,

@@ -1,0 +1,68 @@
+package io.tributary.common.analysis;
+
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.AnalysisRules.Method;
+import io.tributary.common.model.ExternalConfig;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.store.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The versions of an analysis's states and sums. A stored job keeps its format, so that it can be
+ * finished and replayed. A new job gets the oldest that serves it, so that older sites take part.
+ */
+public enum AnalysisFormat {
+  /** Merges the intervals of a curve, and under pooled cells finds only rare zeros and ones. */
+  V1(1),
+  /** Computes curves on the whole grid, finds any rare value, and has more keys. */
+  V2(2);
+
+  private final int number;
+  private final String program;
+
+  AnalysisFormat(int number) {
+    this.number = number;
+    this.program = Sha256.hex(("tributary analysis " + number).getBytes(StandardCharsets.UTF_8));
+  }
+
+  int number() {
+    return number;
+  }
+
+  /** The digest that names this format as a job's {@code model.external.program}. */
+  public String program() {
+    return program;
+  }
+
+  /** The format of a model; empty unless it is the state of an analysis. */
+  public static Optional<AnalysisFormat> of(@Nullable ModelConfig model) {
+    return Stream.of(values())
+        .filter(
+            format ->
+                model instanceof ExternalConfig external
+                    && external.program().equals(format.program))
+        .findFirst();
+  }
+
+  /** The format of a job, which names a model if it was stored or offered. */
+  public static AnalysisFormat of(AnalysisRules rules, @Nullable ModelConfig stated) {
+    if (hasKeysOfV2(rules)) {
+      return V2;
+    }
+    boolean faultyInV1 =
+        rules.method() == Method.KAPLAN_MEIER
+            || (rules.poolsCells() && rules.method() != Method.TREES);
+    return of(stated).orElse(faultyInV1 ? V2 : V1);
+  }
+
+  private static boolean hasKeysOfV2(AnalysisRules rules) {
+    return rules.complete() != null
+        || rules.interactions() != null
+        || rules.proportionalHazardsTest() != null
+        || (rules.method() == Method.TABLE_ONE && rules.group() != null)
+        || rules.variables().stream().anyMatch(each -> each.log() != null || each.knots() != null);
+  }
+}

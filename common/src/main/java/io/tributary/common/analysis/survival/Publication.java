@@ -1,0 +1,158 @@
+package io.tributary.common.analysis.survival;
+
+import io.tributary.common.analysis.EventCoding;
+import io.tributary.common.analysis.Verdict;
+import io.tributary.common.analysis.result.ChiSquaredTest;
+import io.tributary.common.analysis.result.RowCounts;
+import io.tributary.common.analysis.result.SurvivalCurves;
+import io.tributary.common.analysis.result.SurvivalCurves.AtRisk;
+import io.tributary.common.analysis.result.SurvivalCurves.Curve;
+import io.tributary.common.analysis.result.SurvivalCurves.Point;
+import io.tributary.common.config.Word;
+import io.tributary.common.model.AnalysisRules;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is shown of a pooled life table. All is computed from the full counts, and thinned
+ * afterwards.
+ */
+record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
+  private static final int MAX_ROUND_TIMES = 8;
+
+  /**
+   * Publishes a table.
+   *
+   * @param times at which its intervals end
+   * @param counted how many of its first intervals are those of the grid; no estimate needs a later
+   *     one
+   */
+  static Publication of(AnalysisRules rules, LifeTable table, List<Double> times, int counted) {
+    List<String> groups = KaplanMeier.groups(rules);
+    LogRank logRank = new LogRank(groups.size());
+    for (int i = 0; i < counted; i++) {
+      logRank.add(table.atRisk(i), table.events(i));
+    }
+    boolean whole = counted == table.end();
+    // Expected events add up to all events, and would give a withheld total away.
+    boolean showsExpected = whole && !table.hasSmallCell(0, table.end(), rules.cellBound());
+    return new Publication(
+        IntStream.range(0, groups.size())
+            .filter(g -> table.atRisk(0, g) > 0)
+            .mapToObj(
+                g ->
+                    curve(
+                        rules,
+                        table,
+                        g,
+                        times.subList(0, counted),
+                        showsExpected ? table.events(0, counted, g) - logRank.excess(g) : null))
+            .toList(),
+        whole && mayTest(rules, table) ? logRank.test("log-rank") : null);
+  }
+
+  /** A test of a few events would tell in which group they fell. */
+  static boolean mayTest(AnalysisRules rules, LifeTable table) {
+    return IntStream.range(0, KaplanMeier.groups(rules).size())
+            .mapToLong(g -> table.events(0, table.end(), g))
+            .sum()
+        >= rules.cellBound();
+  }
+
+  private static Curve curve(
+      AnalysisRules rules,
+      LifeTable table,
+      int group,
+      List<Double> times,
+      @Nullable Double expected) {
+    List<Integer> round =
+        roundTimes(rules.grid()).stream().map(times::indexOf).filter(i -> i >= 0).toList();
+    Thinning shown = new Thinning(table, group, rules.cellBound(), round);
+    List<Point> all = ProductLimit.points(table, group, times, rules.confidenceLevel());
+    boolean fewEvents = Verdict.isSmall(table.events(0, table.end(), group), rules.cellBound());
+    boolean whole = table.atRisk(times.size(), group) == 0;
+    List<Point> forMedian = fewEvents ? List.of() : all;
+    long rows = table.atRisk(0, group);
+    return new Curve(
+        KaplanMeier.groups(rules).get(group),
+        rows,
+        shown.events(),
+        expected,
+        ProductLimit.median(forMedian, Point::survival, whole),
+        ProductLimit.median(forMedian, Point::lower, whole),
+        ProductLimit.median(forMedian, Point::upper, whole),
+        fewEvents || !whole,
+        shown.isNeeded(),
+        shown.of(all).stream()
+            .filter(point -> point.time() > 0 || table.atRisk(1, group) < rows)
+            .toList(),
+        Stream.concat(
+                Stream.of(new AtRisk(0, rows)),
+                round.stream().map(i -> new AtRisk(times.get(i), shown.atRisk(i))))
+            .toList());
+  }
+
+  /** A few evenly spaced times of a grid. They do not depend on the data. */
+  private static List<Double> roundTimes(AnalysisRules.Grid grid) {
+    double[] points = grid.points();
+    int every =
+        IntStream.iterate(1, power -> 10 * power)
+            .flatMap(power -> IntStream.of(power, 2 * power, 5 * power))
+            .filter(steps -> points.length / steps <= MAX_ROUND_TIMES)
+            .findFirst()
+            .orElseThrow();
+    return IntStream.rangeClosed(1, points.length / every)
+        .mapToObj(i -> points[i * every - 1])
+        .toList();
+  }
+
+  /** The result, with these warnings after the usual ones. */
+  SurvivalCurves findings(
+      AnalysisRules rules, RowCounts rows, @Nullable ChiSquaredTest stratified, List<String> more) {
+    List<String> warnings = new ArrayList<>(rows.warning().stream().toList());
+    EventCoding.warning(rules).ifPresent(warnings::add);
+    warnings.add(
+        "times are rounded up to the grid, and follow-up is censored at "
+            + Word.of(rules.grid().end())
+            + ": medians and their bounds are rounded up too, so a coarse grid makes survival look longer");
+    for (String group : KaplanMeier.groups(rules)) {
+      Optional<Curve> curve =
+          curves.stream().filter(each -> each.group().equals(group)).findFirst();
+      if (curve.isEmpty()) {
+        warnings.add("the group " + group + " occurs at no site, and has no curve");
+      } else if (curve.get().events() == null) {
+        warnings.add(
+            "the group %s has fewer than %s events or censorings, so the figures that would tell their number are withheld"
+                .formatted(group, rules.cellBound()));
+      }
+    }
+    if (curves.stream().anyMatch(Curve::thinned)) {
+      warnings.add(
+          "a curve is shown only at times with at least %s events or none since its last point, and with as many rows at risk. Estimates, medians and tests use every time of the grid"
+              .formatted(rules.cellBound()));
+    }
+    warnings.addAll(more);
+    return new SurvivalCurves(
+        "Surv(%s, %s) ~ %s"
+            .formatted(
+                rules.time(),
+                rules.event().name(),
+                rules.group() == null ? "1" : rules.group().name()),
+        rows,
+        rules.cellBound(),
+        curves.stream()
+            .flatMap(curve -> curve.points().stream())
+            .map(Point::time)
+            .distinct()
+            .sorted()
+            .toList(),
+        curves,
+        logRank,
+        stratified,
+        warnings);
+  }
+}

@@ -1,0 +1,152 @@
+package io.tributary.common.analysis.survival;
+
+import io.tributary.common.analysis.Verdict;
+import io.tributary.common.analysis.result.SurvivalCurves.Point;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses which figures of one group's curve are shown, so that no count, and no difference of two,
+ * is small. Times are named by their index in the life table.
+ */
+final class Thinning {
+  private final LifeTable table;
+  private final int group;
+  private final int least;
+  private final boolean needed;
+  private final NavigableSet<Integer> estimates = new TreeSet<>();
+  private final NavigableSet<Integer> atRisk = new TreeSet<>();
+
+  /** Thins a curve, and prefers the numbers at risk at these round times to all others. */
+  Thinning(LifeTable table, int group, int least, Collection<Integer> roundTimes) {
+    this.table = table;
+    this.group = group;
+    this.least = least;
+    needed = IntStream.range(0, table.end()).anyMatch(i -> hasSmallCell(i, i + 1));
+    if (needed) {
+      atRisk.addAll(List.of(0, table.end()));
+      roundTimes.forEach(this::offerAtRisk);
+      chooseEstimates(roundTimes);
+      estimates.forEach(this::offerAtRisk);
+      withholdImpliedCensorings();
+    }
+  }
+
+  private boolean isSmall(long count) {
+    return Verdict.isSmall(count, least);
+  }
+
+  private boolean hasSmallCell(int from, int to) {
+    return isSmall(table.events(from, to, group)) || isSmall(table.censored(from, to, group));
+  }
+
+  private void chooseEstimates(Collection<Integer> roundTimes) {
+    int end = table.end();
+    for (int from = 0, i = 0; i < end && table.atRisk(i, group) >= least; i++) {
+      long events = table.events(from, i + 1, group);
+      // A flat stretch is shown at fixed times, because its true end would date the next event.
+      boolean due =
+          events >= least || (events == 0 && i > 0 && (i == end - 1 || roundTimes.contains(i)));
+      if (due
+          && !isSmall(table.events(i + 1, end, group))
+          && !isSmall(table.atRisk(0, group) - table.events(0, i + 1, group))
+          && fitsNumbersAtRisk(i)) {
+        estimates.add(i);
+        from = i + 1;
+      }
+    }
+  }
+
+  private boolean fitsNumbersAtRisk(int estimate) {
+    int next = estimate + 1;
+    return atRisk.stream().noneMatch(time -> tellFewEvents(time, estimate))
+        && !(next < table.end()
+            && atRisk.contains(next)
+            && isSmall(table.censored(0, next, group)));
+  }
+
+  /** Until somebody is censored, a number at risk counts the events so far, as an estimate does. */
+  private boolean tellFewEvents(int timeAtRisk, int estimate) {
+    return table.censored(0, timeAtRisk, group) == 0
+        && isSmall(Math.abs(table.events(timeAtRisk, estimate + 1, group)));
+  }
+
+  private void offerAtRisk(int time) {
+    if (isApart(time, atRisk, i -> table.atRisk(i, group))
+        && Stream.of(estimates.lower(time), estimates.ceiling(time), table.end() - 1)
+            .noneMatch(estimate -> estimate != null && tellFewEvents(time, estimate))) {
+      atRisk.add(time);
+    }
+  }
+
+  /** Where the events so far are known, a number at risk tells the censorings so far. */
+  private void withholdImpliedCensorings() {
+    NavigableSet<Integer> known = new TreeSet<>(List.of(0, table.end()));
+    for (int time : atRisk.stream().filter(this::eventsAreImplied).toList()) {
+      if (isApart(time, known, i -> table.censored(0, i, group))) {
+        known.add(time);
+      } else {
+        atRisk.remove(time);
+      }
+    }
+  }
+
+  /** Whether the shown estimates tell how many events came before a time. */
+  private boolean eventsAreImplied(int time) {
+    int from = Objects.requireNonNullElse(estimates.lower(time), -1) + 1;
+    int to = Objects.requireNonNullElse(estimates.ceiling(time), table.end() - 1) + 1;
+    return from == time || table.events(from, to, group) == 0;
+  }
+
+  /** Whether a monotone count differs by no small number from its shown neighbours. */
+  private boolean isApart(int time, NavigableSet<Integer> shown, IntToLongFunction count) {
+    return Stream.of(shown.floor(time), shown.ceiling(time))
+        .noneMatch(other -> isSmall(Math.abs(count.applyAsLong(other) - count.applyAsLong(time))));
+  }
+
+  boolean isNeeded() {
+    return needed;
+  }
+
+  /** The group's events; null if they or its censorings are a small count. */
+  @Nullable Long events() {
+    return hasSmallCell(0, table.end()) ? null : table.events(0, table.end(), group);
+  }
+
+  /** The number at risk at a time; null if it is withheld. */
+  @Nullable Long atRisk(int time) {
+    return needed && !atRisk.contains(time) ? null : table.atRisk(time, group);
+  }
+
+  /** The shown ones of a curve's points, with their estimates unchanged. */
+  List<Point> of(List<Point> all) {
+    if (!needed) {
+      return all;
+    }
+    List<Point> shown = new ArrayList<>();
+    int from = 0;
+    for (int i : estimates.headSet(all.size())) {
+      Point point = all.get(i);
+      shown.add(
+          new Point(
+              point.time(),
+              atRisk(i),
+              table.events(from, i + 1, group),
+              null,
+              point.survival(),
+              point.standardError(),
+              point.lower(),
+              point.upper()));
+      from = i + 1;
+    }
+    return shown;
+  }
+}
