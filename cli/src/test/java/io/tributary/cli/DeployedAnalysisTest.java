@@ -199,4 +199,58 @@ class DeployedAnalysisTest extends ExampleFederation {
                 .sites())
         .containsExactly("a", "c");
   }
+
+  @Test
+  void aSiteRemembersItsRowsAndTellsOfAJobThatDiffersByAFewOrRefusesIt() throws Exception {
+    change("b.yaml", "home: ", "policy: {refuse-similar-rows: true}\nhome: ");
+    start("a", "b", "c");
+    assertThat(outcome(JOB).isCompleted()).isTrue();
+    closeAll();
+    String crude =
+        JOB.replace("odds", "crude").replaceFirst("covariates: .*", "covariates: [stamp]}");
+    Files.writeString(directory.resolve("crude.yaml"), crude);
+    assertThat(run(0, "client explain --config ~a.yaml --job ~crude.yaml"))
+        .contains("WARNING", "differ by fewer than 10", "analysis odds.");
+    assertThat(run(3, "client explain --config ~b.yaml --job ~crude.yaml"))
+        .contains("policy.refuse-similar-rows");
+
+    serve();
+    start("a", "b", "c");
+    assertThat(outcome(crude).reason()).contains("refused by b", "analysis.complete");
+    assertThat(run(3, "job check --config ~coordinator.yaml --job ~crude.yaml"))
+        .contains("policy.refuse-similar-rows");
+    assertThat(run(0, "audit show --config ~b.yaml")).contains("similar-rows");
+    assertThat(
+            outcome(
+                    crude
+                        .replace("crude", "same")
+                        .replace("method", "complete: [age, arm], method"))
+                .isCompleted())
+        .isTrue();
+    assertThat(
+            outcome(
+                    crude
+                        .replace("crude", "lenient")
+                        .replace("cohort: 3", "cohort: 2")
+                        .replace("true", "false")
+                        .replace("method", "sites: [a, c], method"))
+                .isCompleted())
+        .isTrue();
+    assertThat(run(0, "audit show --config ~a.yaml"))
+        .containsPattern("similar-rows.*lenient")
+        .doesNotContainPattern("similar-rows.*name\\W+same");
+  }
+
+  @Test
+  void aSiteWithABudgetTakesOnlyTheAnalysesThatItLists() throws Exception {
+    change(
+        "a.yaml",
+        "home: ",
+        "privacy: {epsilon: 1, delta: 1.0e-6}\npolicy: {statistics: true}\nhome: ");
+    assertThat(run(3, "client explain --config ~a.yaml --job ~job.yaml"))
+        .contains("policy.analyses lists logistic");
+    change("a.yaml", "statistics: true", "analyses: [logistic]");
+    assertThat(run(0, "client explain --config ~a.yaml --job ~job.yaml"))
+        .contains("information matrix");
+  }
 }

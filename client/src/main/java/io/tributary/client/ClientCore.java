@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.connection.ReconnectBackoff;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.SiteHome;
@@ -134,7 +135,11 @@ public final class ClientCore {
             setup,
             trainer,
             new TaskAdmission(
-                setup, trainer, config -> SiteTrainers.need(trainer, config), storage),
+                setup,
+                trainer,
+                config -> SiteTrainers.need(trainer, config),
+                storage,
+                new AnalysisHistory(home, setup.policy(), audit)),
             storage,
             ports,
             this::execute,

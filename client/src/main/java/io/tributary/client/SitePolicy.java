@@ -41,13 +41,16 @@ import java.util.Objects;
  * @param statistics whether they are given; default: unless a budget, max-epsilon, least-sum,
  *     models or metrics restricts what leaves
  * @param leastCell fewest records in a count of statistics or of an analysis; default 10
- * @param analyses the only methods that are answered; default: all, where statistics are given
+ * @param analyses the only methods that are answered; default: all where statistics are given, but
+ *     none with a budget or max-epsilon
  * @param pooledCells whether the coordinator is trusted to apply the disclosure rules to masked
  *     sums; default false
  * @param unmaskedHistograms whether sums that may be of single rows leave without masks; default
  *     false
  * @param maxBaseBytes largest model with its base model; default: max-model-bytes if that is
  *     stated, else 33 GiB
+ * @param refuseSimilarRows whether an analysis is refused whose rows differ by only a few from
+ *     those of an earlier one; default false
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -72,7 +75,8 @@ public record SitePolicy(
     List<AnalysisRules.Method> analyses,
     Boolean pooledCells,
     Boolean unmaskedHistograms,
-    Long maxBaseBytes) {
+    Long maxBaseBytes,
+    Boolean refuseSimilarRows) {
   private static final List<String> METRICS =
       List.of(
           JobSpec.TRAINING_METRICS.get(0),
@@ -100,6 +104,58 @@ public record SitePolicy(
   // A flat vector has at most 2^31 - 1 floats.
   private static final long MOST_MODEL_BYTES = 8 * GIB;
   private static final long MOST_STEPS = 1_000_000_000_000L;
+
+  /** The constructor of release e71cf6d4. */
+  public SitePolicy(
+      Long maxModelBytes,
+      Long maxStepsPerTask,
+      Boolean oneClass,
+      List<String> columns,
+      String trustedSites,
+      Integer leastSum,
+      Boolean repeatMasked,
+      List<String> jobs,
+      List<String> models,
+      Integer maxRounds,
+      Long maxBytes,
+      Double maxHours,
+      Integer leastCohort,
+      Double maxEpsilon,
+      List<String> metrics,
+      List<String> quietHours,
+      Approval approval,
+      Boolean statistics,
+      Integer leastCell,
+      List<AnalysisRules.Method> analyses,
+      Boolean pooledCells,
+      Boolean unmaskedHistograms,
+      Long maxBaseBytes) {
+    this(
+        maxModelBytes,
+        maxStepsPerTask,
+        oneClass,
+        columns,
+        trustedSites,
+        leastSum,
+        repeatMasked,
+        jobs,
+        models,
+        maxRounds,
+        maxBytes,
+        maxHours,
+        leastCohort,
+        maxEpsilon,
+        metrics,
+        quietHours,
+        approval,
+        statistics,
+        leastCell,
+        analyses,
+        pooledCells,
+        unmaskedHistograms,
+        maxBaseBytes,
+        null);
+  }
 
   /** A policy that says nothing of analyses. */
   public SitePolicy(
@@ -223,7 +279,8 @@ public record SitePolicy(
 
   /** The same at a site with a privacy budget. */
   SitePolicy underBudget() {
-    return statistics == null ? Kinds.with(this, "statistics", false) : this;
+    SitePolicy listed = analyses == null ? Kinds.with(this, "analyses", List.of()) : this;
+    return statistics == null ? Kinds.with(listed, "statistics", false) : listed;
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */
@@ -259,6 +316,7 @@ public record SitePolicy(
     private Boolean pooledCells;
     private Boolean unmaskedHistograms;
     private Long maxBaseBytes;
+    private Boolean refuseSimilarRows;
 
     private Builder() {}
 
@@ -377,6 +435,11 @@ public record SitePolicy(
       return this;
     }
 
+    public Builder refuseSimilarRows(Boolean refuseSimilarRows) {
+      this.refuseSimilarRows = refuseSimilarRows;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public SitePolicy build() {
       return new SitePolicy(
@@ -402,7 +465,8 @@ public record SitePolicy(
           analyses,
           pooledCells,
           unmaskedHistograms,
-          maxBaseBytes);
+          maxBaseBytes,
+          refuseSimilarRows);
     }
   }
 }

@@ -9,6 +9,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Word;
@@ -142,7 +143,8 @@ public record TableReport(
                   job,
                   site.policy(),
                   site.training(),
-                  new ModelTrainer(null, data).acceptingOneClass(oneClass))
+                  new ModelTrainer(null, data).acceptingOneClass(oneClass),
+                  AnalysisHistory.NONE)
               .refusal();
       if (refusal != null
           && problems.stream().allMatch(problem -> problem.severity() == Severity.WARNING)) {

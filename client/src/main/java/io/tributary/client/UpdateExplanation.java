@@ -3,6 +3,7 @@ package io.tributary.client;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
@@ -17,6 +18,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
@@ -241,7 +243,7 @@ public record UpdateExplanation(
     TlsMaterial identity = config.tls().load(clock);
     SiteName name = identity.site();
     if (job.analysis() != null) {
-      return ofAnalysis(identity, config.policy(), trainer, job, limits);
+      return ofAnalysis(identity, config, trainer, job, limits);
     }
     if (job.asksStatistics()) {
       return Kinds.with(
@@ -259,10 +261,12 @@ public record UpdateExplanation(
 
   private static UpdateExplanation ofAnalysis(
       TlsMaterial identity,
-      SitePolicy policy,
+      SiteConfig config,
       LocalTrainer trainer,
       JobSpec job,
       WireLimits limits) {
+    SitePolicy policy = config.policy();
+    AnalysisHistory history = new AnalysisHistory(config.homePath(), policy, Audit.NONE);
     PolicyChecks.objectionToModel(policy, job)
         .ifPresent(
             why -> {
@@ -277,7 +281,7 @@ public record UpdateExplanation(
                 policy,
                 SiteTraining.AS_THE_JOB_SAYS,
                 new UpdateTerms(job, SiteAnalysis.PLAN, limits),
-                here.refusal().orElse(null),
+                here.refusal().or(() -> history.refusal(here)).orElse(null),
                 null));
     parts.putAll(
         Map.of(
@@ -290,7 +294,7 @@ public record UpdateExplanation(
             "masks",
             masks(identity, policy, job),
             "analysis",
-            AnalysisExplanation.of(job, here)));
+            AnalysisExplanation.of(job, here, history)));
     return Kinds.create(UpdateExplanation.class, parts);
   }
 

@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
@@ -97,7 +98,12 @@ class PrivacyAccountTest {
             0,
             budget);
     TaskOrder order =
-        new TaskAdmission(setup, trainer, config -> SiteTrainers.need(trainer, config), storage)
+        new TaskAdmission(
+                setup,
+                trainer,
+                config -> SiteTrainers.need(trainer, config),
+                storage,
+                AnalysisHistory.NONE)
             .admit(task, job.toJson(), manifest, held);
     ModelDownload download = new MemoryStorage(null).receive(manifest, false, () -> {});
     download.accept(0, Unpooled.wrappedBuffer(bytes));
@@ -109,7 +115,8 @@ class PrivacyAccountTest {
           @Override
           public void checkNotCancelled() {}
         };
-    ClientTraining training = new ClientTraining(SITE, trainer, storage, crash, SitePolicy.DEFAULT);
+    ClientTraining training =
+        new ClientTraining(SITE, trainer, storage, crash, SitePolicy.DEFAULT, AnalysisHistory.NONE);
     return task.kind() == TaskId.Kind.TRAIN
         ? training.train(order, download, control)
         : training.evaluate(order, download, control);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.QuietHours;
 import io.tributary.client.internal.consent.SiteConsent;
@@ -190,7 +191,9 @@ class SitePolicyTest {
           }
         };
     Function<String, SiteCheck> answer =
-        yaml -> TaskAdmission.check(job, policy(yaml), SiteTraining.AS_THE_JOB_SAYS, counting);
+        yaml ->
+            TaskAdmission.check(
+                job, policy(yaml), SiteTraining.AS_THE_JOB_SAYS, counting, AnalysisHistory.NONE);
 
     assertThat(answer.apply("least-cell: 10")).isEqualTo(counting.check(job, any -> {}));
     for (String bound : List.of("statistics: false", "metrics: []")) {

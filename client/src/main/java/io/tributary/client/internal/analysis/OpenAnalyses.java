@@ -28,9 +28,12 @@ public final class OpenAnalyses {
   private final LocalTrainer trainer;
   private final SitePolicy policy;
   private final RowFreezer freezer;
+  private final AnalysisHistory history;
   private final Map<Key, SiteAnalysis<?>> open = new ConcurrentHashMap<>();
 
-  public OpenAnalyses(LocalTrainer trainer, SitePolicy policy, RowFreezer freezer) {
+  public OpenAnalyses(
+      LocalTrainer trainer, SitePolicy policy, RowFreezer freezer, AnalysisHistory history) {
+    this.history = history;
     this.trainer = trainer;
     this.policy = policy;
     this.freezer = freezer;
@@ -49,6 +52,7 @@ public final class OpenAnalyses {
       analysis.requireRules();
     }
     freezer.freeze(order, analysis.fingerprint(), policy);
+    history.admit(order, analysis);
     open.put(key, analysis);
     return analysis;
   }

@@ -39,9 +39,11 @@ public final class SiteAnalysis<S> {
   private final Analysis.Site<S> site;
   private final List<Verdict> verdicts;
   private final long fingerprint;
+  private final SiteRows rows;
 
   private SiteAnalysis(JobSpec job, SitePolicy policy, Analysis<S> analysis, SiteRows rows) {
     this.job = job;
+    this.rows = rows;
     this.analysis = analysis;
     site = analysis.at(rows);
     verdicts = site.verdicts(AnalysisPolicy.leastCell(policy, job.analysis(), analysis));
@@ -75,11 +77,19 @@ public final class SiteAnalysis<S> {
   }
 
   /** The answer to {@code job check}. */
-  public static SiteCheck check(JobSpec job, SitePolicy policy, LocalTrainer trainer) {
+  public static SiteCheck check(
+      JobSpec job, SitePolicy policy, LocalTrainer trainer, AnalysisHistory history) {
     TableColumns columns = read(job, trainer);
     SiteCheck found = columns.check();
     if (found.refusal() == null) {
-      open(job, policy, columns).requireRules();
+      SiteAnalysis<?> analysis = open(job, policy, columns);
+      analysis.requireRules();
+      history
+          .refusal(analysis)
+          .ifPresent(
+              why -> {
+                throw new TaskRefusedException(why);
+              });
     }
     return job.masksUpdates() ? Kinds.with(found, "usable-rows", null) : found;
   }
@@ -90,6 +100,15 @@ public final class SiteAnalysis<S> {
 
   long fingerprint() {
     return fingerprint;
+  }
+
+  UsedRows usedRows() {
+    return UsedRows.of(job.analysis(), rows);
+  }
+
+  /** Whether small counts at this site keep a figure out of the result. */
+  public boolean withholds() {
+    return site.withholds();
   }
 
   /** Names the first rule that is broken, but not where: that could itself be a small count. */

@@ -2,6 +2,7 @@ package io.tributary.client.internal.page;
 
 import io.tributary.client.Approvals;
 import io.tributary.client.UpdateExplanation;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.train.TaskRefusedException;
@@ -114,21 +115,32 @@ final class JobReviews {
   private static Map<String, Cell> summary(JobSpec job, UpdateExplanation leaving) {
     List<String> columns = PolicyChecks.columnsOf(job).toList();
     return Sheet.facts(
+        "warning",
+        leaving.analysis() == null
+            ? null
+            : leaving.analysis().caveats().stream()
+                .filter(caveat -> caveat.startsWith(AnalysisHistory.WARNING))
+                .map(
+                    caveat ->
+                        Cell.of(caveat.substring(AnalysisHistory.WARNING.length()), Look.WARN))
+                .findFirst()
+                .orElse(null),
         "columns that it reads",
-            columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
+        columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
         "what leaves",
-            leaving.statistics() != null || leaving.analysis() != null
-                ? "exact counts and sums"
-                : String.format(
-                    Locale.ROOT,
-                    "in each of %,d rounds, a model update of %,d bytes; and the counts and metrics below",
-                    job.rounds(),
-                    leaving.updateBytes()),
-        "secure aggregation", masks(job),
+        leaving.statistics() != null || leaving.analysis() != null
+            ? "exact counts and sums"
+            : String.format(
+                Locale.ROOT,
+                "in each of %,d rounds, a model update of %,d bytes; and the counts and metrics below",
+                job.rounds(),
+                leaving.updateBytes()),
+        "secure aggregation",
+        masks(job),
         "differential privacy at this site",
-            job.protectsRecords()
-                ? Cell.of("epsilon " + Sheet.number(job.privacy().epsilon()), Look.GOOD)
-                : Cell.of("none", Look.WARN));
+        job.protectsRecords()
+            ? Cell.of("epsilon " + Sheet.number(job.privacy().epsilon()), Look.GOOD)
+            : Cell.of("none", Look.WARN));
   }
 
   private static Cell masks(JobSpec job) {

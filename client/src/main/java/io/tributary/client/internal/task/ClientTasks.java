@@ -158,7 +158,9 @@ public final class ClientTasks {
     this.setup = setup;
     this.ports = ports;
     this.admission = admission;
-    this.training = new ClientTraining(setup.site(), trainer, storage, crash, setup.policy());
+    this.training =
+        new ClientTraining(
+            setup.site(), trainer, storage, crash, setup.policy(), admission.history());
     this.masks =
         ports
             .masks()

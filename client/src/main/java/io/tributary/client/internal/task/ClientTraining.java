@@ -2,6 +2,7 @@ package io.tributary.client.internal.task;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.TaskExecutor;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.OpenAnalyses;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
@@ -81,9 +82,10 @@ public final class ClientTraining {
       LocalTrainer trainer,
       ClientStorage storage,
       CrashPoint crash,
-      SitePolicy policy) {
+      SitePolicy policy,
+      AnalysisHistory history) {
     this.policy = policy;
-    this.analyses = new OpenAnalyses(trainer, policy, storage::freeze);
+    this.analyses = new OpenAnalyses(trainer, policy, storage::freeze, history);
     this.site = site;
     this.trainer = trainer;
     this.storage = storage;

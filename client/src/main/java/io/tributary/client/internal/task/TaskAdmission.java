@@ -6,6 +6,7 @@ import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.SpendAccount;
@@ -57,6 +58,7 @@ public final class TaskAdmission {
   private final LocalTrainer trainer;
   private final Function<TransformerConfig, MemoryNeed> memoryNeed;
   private final ClientStorage storage;
+  private final AnalysisHistory history;
   private final SpendAccount account;
   private byte[] lastJson;
   private JobSpec lastJob;
@@ -65,12 +67,18 @@ public final class TaskAdmission {
       SiteSetup setup,
       LocalTrainer trainer,
       Function<TransformerConfig, MemoryNeed> memoryNeed,
-      ClientStorage storage) {
+      ClientStorage storage,
+      AnalysisHistory history) {
+    this.history = history;
     this.setup = setup;
     this.trainer = trainer;
     this.memoryNeed = memoryNeed;
     this.storage = storage;
     this.account = storage.account(setup.site());
+  }
+
+  AnalysisHistory history() {
+    return history;
   }
 
   /**
@@ -231,11 +239,15 @@ public final class TaskAdmission {
     }
     return account.governs(job)
         ? checkPrivate(job, setup.policy(), setup.training(), trainer, account)
-        : check(job, setup.policy(), setup.training(), trainer);
+        : check(job, setup.policy(), setup.training(), trainer, history);
   }
 
   public static SiteCheck check(
-      JobSpec job, SitePolicy policy, SiteTraining training, LocalTrainer trainer) {
+      JobSpec job,
+      SitePolicy policy,
+      SiteTraining training,
+      LocalTrainer trainer,
+      AnalysisHistory history) {
     try {
       PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
       JobSpec here =
@@ -245,7 +257,7 @@ public final class TaskAdmission {
               here,
               () ->
                   job.analysis() != null
-                      ? SiteAnalysis.check(job, policy, trainer)
+                      ? SiteAnalysis.check(job, policy, trainer, history)
                       : trainer.check(
                           here,
                           plan ->

@@ -9,6 +9,7 @@ import io.netty.buffer.Unpooled;
 import io.tributary.client.FakeCoordinator;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.TestJobs;
+import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.terms.ReadyUpdate;
@@ -82,7 +83,8 @@ final class ClientTrainingTest {
         new Fixed(update, evaluation),
         memory,
         CrashPoint.NONE,
-        SitePolicy.DEFAULT);
+        SitePolicy.DEFAULT,
+        AnalysisHistory.NONE);
   }
 
   private static byte[] model() {

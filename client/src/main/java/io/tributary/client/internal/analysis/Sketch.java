@@ -1,0 +1,41 @@
+package io.tributary.client.internal.analysis;
+
+import io.tributary.common.random.CounterRandom;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * A multiset as counts of hashes. Its size is fixed, so it is no copy of the rows, and yet two
+ * sketches tell whether their sets differ by a few elements.
+ *
+ * @param digest tells sets apart whose differences fall into one bucket
+ */
+record Sketch(long digest, List<Integer> counts) {
+  private static final int BUCKETS = 256;
+
+  static Sketch of(LongStream elements) {
+    int[] counts = new int[BUCKETS];
+    long digest = 0;
+    for (long element : elements.toArray()) {
+      long hash = CounterRandom.deriveSeed(element);
+      counts[Math.floorMod(hash, BUCKETS)]++;
+      digest += hash;
+    }
+    return new Sketch(digest, IntStream.of(counts).boxed().toList());
+  }
+
+  /**
+   * How many elements were added, or removed if those are more. It errs low, but is 0 only for
+   * equal sets.
+   */
+  long distance(Sketch other) {
+    return digest == other.digest ? 0 : Math.max(1, Math.max(surplus(other), other.surplus(this)));
+  }
+
+  private long surplus(Sketch other) {
+    return IntStream.range(0, BUCKETS)
+        .mapToLong(i -> Math.max(0, counts.get(i) - other.counts.get(i)))
+        .sum();
+  }
+}

@@ -1,0 +1,130 @@
+package io.tributary.client.internal.analysis;
+
+import io.tributary.client.data.cells.Words;
+import io.tributary.common.analysis.FollowUp;
+import io.tributary.common.analysis.Frequencies;
+import io.tributary.common.analysis.SiteRows;
+import io.tributary.common.analysis.Verdict;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.AnalysisRules.Variable;
+import io.tributary.common.random.CounterRandom;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.DoubleStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which rows an analysis adds up. Two results whose rows differ by a few give those rows away by
+ * subtraction, although each keeps to the disclosure rules.
+ *
+ * @param sets by what they are, such as "values of age"
+ * @param step of a survival curve's grid; else null
+ */
+record UsedRows(Map<String, RowSet> sets, @Nullable Double step) {
+  private static final String EVENTS = "events of ";
+
+  /**
+   * The rows behind one sum. While the table is the same they are known by their places, and after
+   * it has changed by their values.
+   *
+   * @param table a hash of the whole column, in its order
+   */
+  record RowSet(long table, Sketch places, Sketch values) {
+    static RowSet of(BitSet rows, long[] column) {
+      return new RowSet(
+          CounterRandom.deriveSeed(0, column),
+          Sketch.of(rows.stream().asLongStream()),
+          Sketch.of(rows.stream().mapToLong(row -> column[row])));
+    }
+
+    long distance(RowSet other) {
+      return table == other.table ? places.distance(other.places) : values.distance(other.values);
+    }
+  }
+
+  static UsedRows of(AnalysisRules rules, SiteRows rows) {
+    BitSet used = rows.withValuesIn(SiteRows.required(rules));
+    Map<String, RowSet> sets = new TreeMap<>();
+    sets.put("rows", RowSet.of(used, new long[rows.count()]));
+    for (Variable variable : rules.variables()) {
+      BitSet present = rows.withValuesIn(List.of(variable.name()));
+      present.and(used);
+      sets.put("values of " + name(variable), RowSet.of(present, keys(variable, rows)));
+    }
+    if (rules.event() != null) {
+      sets.put(
+          EVENTS + name(rules.event()),
+          RowSet.of(events(rules, rows, used), keys(rules.event(), rows)));
+    }
+    return new UsedRows(sets, rules.grid() == null ? null : rules.grid().step());
+  }
+
+  private static String name(Variable variable) {
+    return Words.nameKey(variable.name());
+  }
+
+  private static BitSet events(AnalysisRules rules, SiteRows rows, BitSet used) {
+    double[] time = rows.column(rules.time());
+    double[] event = rows.column(rules.event().name());
+    AnalysisRules.Grid grid = rules.grid();
+    BitSet events = new BitSet();
+    used.stream()
+        .filter(
+            row ->
+                event[row] == 1 && (grid == null || !FollowUp.isAfter(time[row], grid.end(), grid)))
+        .forEach(events::set);
+    return events;
+  }
+
+  /**
+   * A key for each cell, whichever order a job gives the levels, and whether it reads codes as
+   * numbers or not.
+   */
+  private static long[] keys(Variable variable, SiteRows rows) {
+    long[] levels =
+        variable.levels().stream()
+            .mapToLong(
+                level ->
+                    level.matches("-?\\d+(\\.\\d+)?")
+                        ? Frequencies.key(Double.parseDouble(level))
+                        : CounterRandom.streamOf(Words.valueKey(level)))
+            .toArray();
+    return DoubleStream.of(rows.column(variable.name()))
+        .mapToLong(
+            value ->
+                levels.length == 0 || Double.isNaN(value)
+                    ? Frequencies.key(value)
+                    : levels[(int) value])
+        .toArray();
+  }
+
+  /** How these differ by only a few from those of an earlier analysis, if they do. */
+  Optional<String> smallDifference(UsedRows earlier, int leastCell) {
+    Optional<String> few =
+        sets.entrySet().stream()
+            .filter(
+                set -> {
+                  RowSet before = earlier.sets.get(set.getKey());
+                  return before != null
+                      && Verdict.isSmall(set.getValue().distance(before), leastCell);
+                })
+            .map(Map.Entry::getKey)
+            .min(Comparator.comparing(name -> name.startsWith(EVENTS)))
+            .map(name -> "its %s differ by fewer than %s from those".formatted(name, leastCell));
+    boolean otherGrid =
+        leastCell > 1
+            && step != null
+            && earlier.step != null
+            && !step.equals(earlier.step)
+            && sets.keySet().stream()
+                .anyMatch(name -> name.startsWith(EVENTS) && earlier.sets.containsKey(name));
+    return few.isEmpty() && otherGrid
+        ? Optional.of(
+            "its grid has another step, so its points may differ by a few events from those")
+        : few;
+  }
+}
