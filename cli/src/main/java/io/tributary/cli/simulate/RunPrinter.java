@@ -74,6 +74,13 @@ final class RunPrinter implements RunListener {
     }
     outcome.backend().ifPresent(backend -> lines.add("The back end was " + backend + "."));
     SimulationOptions options = outcome.options();
+    if (options.job().analysis() != null) {
+      lines.add(
+          outcome.refusals().isEmpty()
+              ? "Under a real site's default policy, every site would take part."
+              : "Under a real site's default policy, %s of the sites would refuse this job; the first warnings say why."
+                  .formatted(outcome.refusals().size()));
+    }
     if (outcome.backend().isPresent() && Workers.recompute(options.job())) {
       lines.add(
           "The activations did not fit into memory, so each step computed them again. That changes"

@@ -10,8 +10,10 @@ import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.training.ModelEngines;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,13 +21,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param model the directory of its model
  * @param test null without a test set, or if the job failed
+ * @param refusals by site, why it would refuse an analysis under the default policy
+ * @param warnings about an analysis's table and sites
  */
 public record RunOutcome(
     SimulationOptions options,
     SimulationResult result,
     @Nullable String siteColumn,
     Path model,
-    @Nullable OnTest test) {
+    @Nullable OnTest test,
+    Map<String, List<String>> refusals,
+    List<String> warnings) {
   /** How the finished model does on the test set. */
   public record OnTest(@Nullable Double loss, @Nullable Scores scores) {}
 
@@ -39,6 +45,10 @@ public record RunOutcome(
     if (test != null) {
       json.put("testLoss", test.loss());
       json.put("testScores", test.scores());
+    }
+    if (options.job().analysis() != null) {
+      json.put("defaultPolicyRefusals", refusals);
+      json.put("warnings", warnings);
     }
     analysis().ifPresent(report -> json.put(AnalysisReport.KEY, report.result()));
     return json;
@@ -74,7 +84,11 @@ public record RunOutcome(
             out.resolve("coordinator"),
             out.resolve("certs").resolve(CertificateFiles.ROOT),
             options.job().name(),
-            ReportOrigin.facts(how),
+            ReportOrigin.facts(
+                how
+                    + warnings.stream()
+                        .map(warning -> ". Warning: " + warning)
+                        .collect(Collectors.joining())),
             out.resolve("report.html"),
             true)
         .get(0);

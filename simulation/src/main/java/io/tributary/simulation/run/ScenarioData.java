@@ -125,7 +125,7 @@ final class ScenarioData {
             scenario.network == null ? null : ProgramFile.of(scenario.network),
             scenario.kind);
     if (sites == null && partition.equals("by-file")) {
-      sites = rows.naturalSites().size();
+      sites = rows.naturalSites(job.analysis() != null).size();
     }
     return rows;
   }

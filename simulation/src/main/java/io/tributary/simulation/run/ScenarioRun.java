@@ -10,6 +10,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.Cluster;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.Liars;
@@ -26,6 +27,9 @@ import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -160,6 +164,14 @@ public final class ScenarioRun {
     if (cluster.isEmpty()) {
       Workers.requireRoom(options.job(), options.workers());
     }
+    List<String> warnings = new ArrayList<>();
+    Map<String, List<String>> refusals =
+        AnalysisPreview.check(
+            options,
+            warning -> {
+              warnings.add(warning);
+              listener.warning(warning);
+            });
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
@@ -168,7 +180,9 @@ public final class ScenarioRun {
         result,
         scenario.siteColumn,
         model.path(),
-        tested != null && result.isCompleted() ? onTest(stated, result, model, tested) : null);
+        tested != null && result.isCompleted() ? onTest(stated, result, model, tested) : null,
+        refusals,
+        warnings);
   }
 
   private static RunOutcome.OnTest onTest(

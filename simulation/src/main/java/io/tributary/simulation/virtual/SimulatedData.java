@@ -155,12 +155,21 @@ public sealed interface SimulatedData
 
     /** The rows of each value of the site column, or of each file. */
     public SortedMap<String, List<Integer>> naturalSites() {
+      return naturalSites(false);
+    }
+
+    /**
+     * The same, perhaps without the rows that name no site: an analysis leaves out incomplete rows.
+     */
+    public SortedMap<String, List<Integer>> naturalSites(boolean dropsMissing) {
+      IntStream rows = IntStream.range(0, table.rows());
       IntFunction<String> site =
           row -> table.file(row).getFileName().toString().replaceFirst("(?i)\\.[^.]*(\\.gz)?$", "");
       if (siteColumn != null) {
         int column = table.column(siteColumn, "--site-column");
         Table.Column values = table.columns().get(column);
-        if (values.gaps() > 0 || !values.complete()) {
+        if ((values.gaps() > 0 && (!dropsMissing || values.gaps() == table.rows()))
+            || !values.complete()) {
           throw new UserErrorException(
               UserErrorException.Kind.USAGE,
               "--site-column %s has %s: name a column that says the site of every row"
@@ -179,8 +188,9 @@ public sealed interface SimulatedData
             .forEach(name -> usual.put(name, names.get(known.indexOf(name))));
         IntFunction<String> spelled = table.texts(column);
         site = row -> usual.get(spelled.apply(row));
+        rows = rows.filter(row -> usual.containsKey(spelled.apply(row)));
       }
-      return grouped(IntStream.range(0, table.rows()), site);
+      return grouped(rows, site);
     }
 
     private static <K> SortedMap<K, List<Integer>> grouped(IntStream rows, IntFunction<K> key) {
@@ -215,7 +225,7 @@ public sealed interface SimulatedData
       SortedMap<SiteName, int[]> dealt = new TreeMap<>();
       if (partition instanceof Partition.ByFile) {
         Set<String> taken = new HashSet<>();
-        naturalSites()
+        naturalSites(job.analysis() != null)
             .forEach(
                 (name, rows) ->
                     dealt.put(FileSites.unique(name, taken), RowShares.ascending(rows.stream())));
@@ -237,7 +247,7 @@ public sealed interface SimulatedData
       if (job.analysis() != null) {
         TableColumns read = new TableColumns(table, null, job.analysis());
         if (read.check().refusal() != null) {
-          return List.of(rows.boxed().toList()); // the sites say why
+          return List.of(rows.boxed().toList()); // AnalysisPreview says why
         }
         List<AnalysisRules.Variable> variables = job.analysis().variables();
         double[] last = read.values().get(variables.size() - 1);

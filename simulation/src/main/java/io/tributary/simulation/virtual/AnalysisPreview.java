@@ -1,0 +1,143 @@
+package io.tributary.simulation.virtual;
+
+import io.tributary.client.SitePolicy;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.tls.SiteName;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** What real sites with the default policy would say to an analysis of their rows. */
+public final class AnalysisPreview {
+  private static final int MAX_NAMED = 20;
+
+  private AnalysisPreview() {}
+
+  /**
+   * Whether small counts would make a site with these rows refuse, or withhold a figure. Rows that
+   * cannot be read yet may have such counts.
+   */
+  public static boolean isSmall(JobSpec job, Table table, int[] rows) {
+    TableColumns columns = new TableColumns(table, rows, job.analysis());
+    if (columns.check().refusal() != null) {
+      return true;
+    }
+    SiteAnalysis<?> site = SiteAnalysis.open(job, SitePolicy.DEFAULT, columns);
+    return site.refusal().isPresent() || site.withholds();
+  }
+
+  /** Why a site with these rows would refuse, each reason with its remedy. */
+  private static List<String> refusals(JobSpec job, Table table, int[] rows) {
+    TableColumns columns = new TableColumns(table, rows, job.analysis());
+    if (columns.check().refusal() != null) {
+      return List.of(columns.check().refusal());
+    }
+    return Stream.concat(
+            PolicyChecks.objectionToModel(SitePolicy.DEFAULT, job).stream(),
+            SiteAnalysis.open(job, SitePolicy.DEFAULT, columns).verdicts().stream()
+                .flatMap(
+                    verdict ->
+                        verdict.breaches().stream()
+                            .map(
+                                breach ->
+                                    "the rule that "
+                                        + verdict.rule()
+                                        + " is broken ("
+                                        + breach
+                                        + ")")))
+        .toList();
+  }
+
+  /**
+   * Checks the table of a simulated analysis, and returns the refusals by site. The table is the
+   * user's own, so the messages name its cells.
+   *
+   * @throws UserErrorException if a cell cannot be read
+   */
+  public static SortedMap<String, List<String>> check(
+      SimulationOptions options, Consumer<String> warnings) {
+    JobSpec job = options.job();
+    SortedMap<String, List<String>> refusals = new TreeMap<>();
+    if (job.analysis() == null || !(options.data() instanceof SimulatedData.TableRows data)) {
+      return refusals;
+    }
+    SortedMap<SiteName, int[]> shares = data.shares(job, options.partition(), options.sites());
+    long withoutSite =
+        data.table().rows() - shares.values().stream().mapToLong(rows -> rows.length).sum();
+    if (withoutSite > 0) {
+      warnings.accept(
+          "%s of %s rows belong to no site, and are left out%s"
+              .formatted(
+                  withoutSite,
+                  data.table().rows(),
+                  data.siteColumn() == null
+                      ? ""
+                      : ": they have no value in " + OneLine.of(data.siteColumn())));
+    }
+    shares
+        .keySet()
+        .removeIf(
+            site ->
+                job.analysis().sites() != null && !job.analysis().sites().contains(site.value()));
+    requireReadable(
+        new TableColumns(
+            data.table(),
+            shares.values().stream().flatMapToInt(IntStream::of).sorted().toArray(),
+            job.analysis()),
+        warnings);
+    shares.forEach((site, rows) -> refusals.put(site.value(), refusals(job, data.table(), rows)));
+    refusals.values().removeIf(List::isEmpty);
+    describe(refusals, shares.size(), warnings);
+    return refusals;
+  }
+
+  private static void requireReadable(TableColumns columns, Consumer<String> warnings) {
+    List<String> errors = new ArrayList<>();
+    for (DataProblem problem : columns.problems()) {
+      String text = OneLine.of(problem.toString(), Integer.MAX_VALUE);
+      if (problem.severity() == DataProblem.Severity.WARNING) {
+        warnings.accept(text);
+      } else {
+        errors.add(text);
+      }
+    }
+    if (!errors.isEmpty()) {
+      throw UserErrorException.failed(
+          String.join("\n", errors)
+              + "\nA simulation takes a site's file by --config, and the codes of missing values by --missing-values.");
+    }
+  }
+
+  private static void describe(
+      Map<String, List<String>> refusals, int sites, Consumer<String> warnings) {
+    Map<String, List<String>> byReason = new LinkedHashMap<>();
+    refusals.forEach(
+        (site, reasons) ->
+            reasons.forEach(
+                reason -> byReason.computeIfAbsent(reason, any -> new ArrayList<>()).add(site)));
+    byReason.forEach(
+        (reason, names) ->
+            warnings.accept(
+                "under a real site's default policy, %s of %s sites would refuse this job (%s%s): %s"
+                    .formatted(
+                        names.size(),
+                        sites,
+                        names.stream().limit(MAX_NAMED).collect(Collectors.joining(", ")),
+                        names.size() > MAX_NAMED ? ", ..." : "",
+                        OneLine.of(reason, Integer.MAX_VALUE))));
+  }
+}
