@@ -104,7 +104,7 @@ class AnalysisResultsTest extends ExampleFederation {
         .contains("log-rank", "at risk");
     assertThat(directory.resolve("run/report.html"))
         .content()
-        .contains("Survival curves", "band second")
+        .contains("Survival curves", "dots second", "at risk, =smoker=no")
         .doesNotContain("<b>", "NaN");
   }
 
@@ -139,11 +139,18 @@ class AnalysisResultsTest extends ExampleFederation {
   }
 
   @Test
-  void aMedianInAMergedIntervalIsNotToBeReported() throws IOException {
+  void thinningLeavesMediansAndTestsAsTheyAreWithoutRules() throws IOException {
     String simulation = simulation("kaplan-meier --label status --group =smoker");
-    assertThat(run(0, simulation)).contains("do not report the median of <b>yes");
-    change("j.yaml", "  grid:", "  least-cell: 1\n  grid:");
-    assertThat(run(0, simulation + "2")).doesNotContain("do not report");
+    JsonNode thinned = json(simulation).at("/analysis/findings");
+    change("j.yaml", "cells: pooled", "least-cell: 1");
+    JsonNode whole = json(simulation + "2").at("/analysis/findings");
+    assertThat(thinned.findValues("median")).hasSize(2).isEqualTo(whole.findValues("median"));
+    assertThat(thinned.get("logRank")).isNotEmpty().isEqualTo(whole.get("logRank"));
+    assertThat(directory.resolve("run2/report.html")).content().contains("band second");
+    change("j.yaml", "least-cell: 1", "");
+    assertThat(run(0, simulation + "3"))
+        .containsPattern("=smoker=no +60 +20 +withheld")
+        .doesNotContain("not reached");
   }
 
   @Test

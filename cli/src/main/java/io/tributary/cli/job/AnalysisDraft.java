@@ -3,17 +3,20 @@ package io.tributary.cli.job;
 import io.tributary.cli.Usage;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Words;
+import io.tributary.common.analysis.EventCoding;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.TreeRules;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,16 +30,25 @@ final class AnalysisDraft {
   /** So few whole numbers may be the codes of a category. */
   private static final int MOST_CODES = 5;
 
-  private static final int GRID_STEPS = 20;
+  /** Rounding up to so fine a grid hardly moves a median. */
+  private static final int GRID_STEPS = 100;
 
+  private final Table table;
   private final AnalysisOptions asked;
   private final DraftColumns columns;
   private final List<ColumnProfile> unused;
   private final List<String> lines = new ArrayList<>();
 
   AnalysisDraft(Table table, AnalysisOptions asked, Consumer<DataProblem> warnings) {
+    this.table = table;
     this.asked = asked;
-    this.columns = new DraftColumns(table, warnings);
+    this.columns = DraftColumns.asTheSiteNames(table, warnings);
+    if (!Boolean.FALSE.equals(table.source().header())
+        && table.names().stream()
+            .allMatch(name -> Words.isMissing(name) || Numeral.of(name).isNumber())) {
+      throw columns.refused(
+          "has only numbers in its first row: add a row of names, or name the columns in a site's file (data.header: false, and data.columns) and state it by --config");
+    }
     this.unused =
         new ArrayList<>(IntStream.range(0, table.names().size()).mapToObj(columns::at).toList());
   }
@@ -46,9 +58,20 @@ final class AnalysisDraft {
    *
    * @param label may be null for Table 1
    * @param name null for one after label and method
+   * @param sites null for as many as the table suggests
    */
-  String job(String label, String name, int sites) {
+  String job(String label, String name, Integer sites) {
+    Optional<ColumnProfile> siteColumn =
+        unused.stream()
+            .filter(ColumnRoles.SITE::suits)
+            .filter(column -> column.column().complete() && column.values().size() > 1)
+            .findFirst();
+    lines.addAll(
+        RepeatedIds.warnings(
+            table,
+            "The analysis takes rows for independent patients, so its intervals would be too narrow: keep one row for each"));
     if (asked.method == Method.TABLE_ONE) {
+      group();
       listed("columns", chosen());
       if (label != null && unused.stream().anyMatch(same(columns.named(label, "--label")))) {
         entry(take(label, "--label")).forEach(line -> lines.add("  " + line));
@@ -58,7 +81,7 @@ final class AnalysisDraft {
           label != null, "--label is missing: name the column of the outcome, or of the event");
       model(take(label, "--label"));
     }
-    String job =
+    String head =
         """
     # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
     # Add the values that other sites may have; the first value of a category is its reference
@@ -67,29 +90,24 @@ final class AnalysisDraft {
     analysis:
       method: %s
       %s
-    round: {cohort: %s}  # how many sites
     """
-                .formatted(
-                    Word.yaml(
-                        name != null
-                            ? name
-                            : JobDraft.nameOf(
-                                Objects.toString(label, "") + " " + asked.method, "analysis")),
-                    asked.method,
-                    String.join("\n  ", lines),
-                    sites)
-            + (asked.method == Method.TREES ? masks(sites) : "");
+            .formatted(
+                Word.yaml(
+                    name != null
+                        ? name
+                        : JobDraft.nameOf(
+                            Objects.toString(label, "") + " " + asked.method, "analysis")),
+                asked.method,
+                String.join("\n  ", lines));
+    String job = new DraftSites(table, asked.method, siteColumn, sites).complete(head);
     JobSpec unusedValid = JobSpec.fromYaml(job);
     return job;
   }
 
-  private static String masks(int sites) {
-    return sites >= PrivacyRules.FEWEST_MEMBERS
-        ? "privacy: {masked: true}  # secure aggregation: a histogram's bin may hold a single row\n"
-        : JobDraft.WARNING
-            + "secure aggregation needs "
-            + PrivacyRules.FEWEST_MEMBERS
-            + " sites. Without it, each site must set policy.unmasked-histograms: true\n";
+  private void group() {
+    if (asked.group != null) {
+      lines.add("group: " + category(take(asked.group, "--group")));
+    }
   }
 
   private void trees(ColumnProfile label) {
@@ -184,7 +202,8 @@ final class AnalysisDraft {
             : find(ColumnRoles.TIME, asked.time, "--time", AnalysisDraft::isAmount)
                 .orElseThrow(unclear);
     number("time", time);
-    if (time.amounts().getMin() < 0 || time.amounts().getMax() <= 0) {
+    if (time.amounts().getMin() < -0x1p-26 * time.amounts().getAverage()
+        || time.amounts().getMax() <= 0) {
       throw columns.refused(
           "has "
               + Word.of(time.amounts().getMin())
@@ -197,18 +216,19 @@ final class AnalysisDraft {
         labelIsTime
             ? find(ColumnRoles.EVENT, null, "--label", AnalysisDraft::isBinary).orElseThrow(unclear)
             : label);
-    if (asked.group != null) {
-      lines.add("group: " + category(take(asked.group, "--group")));
-    }
-    if (asked.method == Method.KAPLAN_MEIER) {
-      double longest = time.amounts().getMax();
-      BigDecimal step = new BigDecimal(longest / GRID_STEPS, new MathContext(1));
-      BigDecimal end =
-          step.multiply(BigDecimal.valueOf((long) Math.ceil(longest / step.doubleValue())));
-      lines.add(
-          "grid: {step: %s, end: %s}  # times are rounded up to a step, and censored at the end"
-              .formatted(step.toPlainString(), end.toPlainString()));
-    }
+    group();
+    lines.add(asked.method == Method.KAPLAN_MEIER ? grid(time) : "proportional-hazards-test: true");
+  }
+
+  /** The end is a multiple of ten steps, so that the job does not tell the longest follow-up. */
+  private static String grid(ColumnProfile time) {
+    double longest = time.amounts().getMax();
+    BigDecimal step =
+        new BigDecimal(Math.max(longest / GRID_STEPS, time.isWhole() ? 1 : 0), new MathContext(1));
+    BigDecimal end =
+        step.multiply(BigDecimal.valueOf(10 * (long) Math.ceil(longest / step.doubleValue() / 10)));
+    return "grid: {step: %s, end: %s}  # times are rounded up to a step, and censored at the end"
+        .formatted(step.toPlainString(), end.stripTrailingZeros().toPlainString());
   }
 
   private void exposure(ColumnProfile counts) {
@@ -237,7 +257,7 @@ final class AnalysisDraft {
           "has no varying numbers in %s, but the %s of %s is a number: name another column, or another --analysis"
               .formatted(column.name(), key, asked.method));
     }
-    lines.add(key + ": " + Word.yaml(column.name()));
+    lines.add(key + ": " + shortForm(column));
     lines.addAll(DraftColumns.doubts(column));
   }
 
@@ -251,25 +271,46 @@ final class AnalysisDraft {
                   key,
                   asked.method));
     }
-    lines.add(key + ": " + category(column));
+    List<String> levels = new ArrayList<>(ColumnRoles.levels(column));
+    EventCoding coding =
+        asked.isSurvival() ? EventCoding.of(column.name(), levels.get(1)) : EventCoding.MARKS_EVENT;
+    if (coding == EventCoding.MARKS_NO_EVENT) {
+      Collections.reverse(levels);
+    }
+    lines.add(key + ": " + category(column, levels));
+    String name = OneLine.of(column.name());
+    String guess =
+        switch (coding) {
+          case MARKS_EVENT -> JobDraft.ASSUMED;
+          case MARKS_NO_EVENT -> JobDraft.WARNING + name + " seems to mark the censored rows, so ";
+          case AMBIGUOUS ->
+              JobDraft.WARNING
+                  + "a column such as "
+                  + name
+                  + " marks the censored rows in some tables, and the events in others. Check that ";
+        };
     lines.add(
-        JobDraft.ASSUMED
-            + "the event is %s = %s; if not, swap its values"
-                .formatted(OneLine.of(column.name()), ColumnRoles.levels(column).get(1)));
+        guess + "the event is %s = %s; if not, swap its values".formatted(name, levels.get(1)));
+  }
+
+  /** A name that looks like a number or a truth value needs quotes. */
+  private static String shortForm(ColumnProfile column) {
+    String name = Word.yaml(column.name());
+    return name.matches("(?i)\\d.*|true|false|yes|no|on|off") ? "'" + name + "'" : name;
   }
 
   private String category(ColumnProfile column) {
+    return category(column, ColumnRoles.levels(column));
+  }
+
+  private String category(ColumnProfile column, List<String> levels) {
     if (!column.isCategory()) {
       throw columns.refused(
           "has too many different values in "
               + column.name()
               + " for a category: name another column");
     }
-    return "{name: "
-        + Word.yaml(column.name())
-        + ", values: "
-        + JobDraft.words(ColumnRoles.levels(column))
-        + "}";
+    return "{name: " + shortForm(column) + ", values: " + JobDraft.words(levels) + "}";
   }
 
   /** The chosen columns, or else all that are left and fit. */
@@ -302,10 +343,7 @@ final class AnalysisDraft {
     List<String> entry = new ArrayList<>(DraftColumns.doubts(column));
     entry.add(
         0,
-        "- "
-            + (number
-                ? Word.yaml(column.name())
-                : category(column) + DraftColumns.valueNotes(column)));
+        "- " + (number ? shortForm(column) : category(column) + DraftColumns.valueNotes(column)));
     String name = OneLine.of(column.name());
     codes(column).ifPresent(entry::add);
     if (!describes

@@ -39,7 +39,8 @@ final class AnalysisOptions {
   @Option(
       names = "--group",
       paramLabel = "COLUMN",
-      description = "For kaplan-meier: a curve for each value of this column.")
+      description =
+          "For kaplan-meier: a curve for each value of this column. For table-one: a column for each.")
   String group;
 
   boolean isSurvival() {
@@ -52,8 +53,8 @@ final class AnalysisOptions {
     Usage.require(
         exposure == null || method == Method.POISSON, "--exposure goes with --analysis poisson");
     Usage.require(
-        group == null || method == Method.KAPLAN_MEIER,
-        "--group goes with --analysis kaplan-meier");
+        group == null || method == Method.KAPLAN_MEIER || method == Method.TABLE_ONE,
+        "--group goes with --analysis kaplan-meier or table-one");
     Usage.require(
         covariates == null || (method != null && method != Method.KAPLAN_MEIER),
         "--covariates goes with --analysis; kaplan-meier takes --group instead");

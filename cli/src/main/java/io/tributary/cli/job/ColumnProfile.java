@@ -22,6 +22,8 @@ final class ColumnProfile {
 
   private final Table table;
   private final int index;
+  private final String jobName; // null unless the site's file has an entry for the column
+  private final SiteWording wording; // likewise
   private final double[] sorted;
   private final List<Double> codes;
   private final DoubleSummaryStatistics amounts; // the numbers without those codes
@@ -30,12 +32,14 @@ final class ColumnProfile {
   private List<String> values;
 
   /** Looks at the numbers in the first {@code rows} rows. */
-  ColumnProfile(Table table, int index, int rows) {
+  ColumnProfile(Table table, int index, int rows, String jobName) {
     this.table = table;
+    this.jobName = jobName;
+    this.wording = jobName == null ? null : new SiteWording(table, index, jobName);
     this.index = index;
     double[] numbers =
         IntStream.range(0, column().numbers().getCount() == 0 ? 0 : rows)
-            .mapToDouble(row -> table.number(row, index))
+            .mapToDouble(row -> wording == null ? table.number(row, index) : wording.number(row))
             .filter(Double::isFinite)
             .toArray();
     ascends = IntStream.range(1, numbers.length).allMatch(i -> numbers[i - 1] < numbers[i]);
@@ -61,7 +65,7 @@ final class ColumnProfile {
   }
 
   String name() {
-    return Words.tidy(column().name());
+    return jobName != null ? jobName : Words.tidy(column().name());
   }
 
   /** Its numbers, ascending. */
@@ -93,7 +97,9 @@ final class ColumnProfile {
 
   /** Cells that are neither numbers nor missing. */
   long words() {
-    return table.rows() - column().gaps() - column().numbers().getCount();
+    return wording != null
+        ? wording.words()
+        : table.rows() - column().gaps() - column().numbers().getCount();
   }
 
   boolean isNumber() {
@@ -102,7 +108,9 @@ final class ColumnProfile {
 
   /** The values of a category, or the classes of a label. */
   List<String> values() {
-    if (values == null) {
+    if (values == null && wording != null) {
+      values = JobDraft.values(wording.spellings());
+    } else if (values == null) {
       values =
           (!column().complete() || sorted.length < column().numbers().getCount())
                   && words() == 0

@@ -8,14 +8,14 @@ import java.util.regex.Pattern;
 enum ColumnRoles {
   TIME(
       "(.* )?((fu|surv|s)?time|duration|follow ?up|tte)( .*)?|((os|pfs|dfs|rfs|fu|surv|survival) )?(days?|weeks?|months?|years)( to .*)?|t"),
-  EVENT("(.* )?(event|status|fustat|death|dead|died)"),
+  EVENT("(.* )?(event|status|fustat|death|dead|died|cnsr|cens(or(ed)?)?)"),
   EXPOSURE(
       "exposure( (time|years|days))?|(person|patient|p) ?(years?|yrs|days|months|time)|py|(time|years|days) at risk"),
-  SITE("(inst(itution)?|site|cent(er|re)|hospital|clinic)( (name|id|code|no))?");
+  SITE("(inst(itution)?|site|cent(er|re)|hospital|clinic)( ?(name|id|code|no))?");
 
   private static final Pattern NO_EVENT =
       Pattern.compile(
-          "(?i)no?|(no|not|non)[-_ ].*|none|false|neg(ative)?|absent|alive|living|surviv(ed|or)|censored|control|healthy|well|normal|benign|good|nein");
+          "(?i)no?|(no|not|non)[-_ ].*|none|(right[-_ ]?)?cens(or(ed|ing)?)?|lost.*|.*[-_ ]free|false|neg(ative)?|absent|alive|living|surviv(ed|or)|control|healthy|well|normal|benign|good|nein");
   private static final Pattern AN_EVENT =
       Pattern.compile(
           "(?i)yes|true|pos(itive)?|dead|death|died|deceased|event|case|ill|sick|diseased?|relapsed?");
@@ -27,7 +27,11 @@ enum ColumnRoles {
   }
 
   boolean suits(ColumnProfile column) {
-    return names.matcher(UnfitColumns.words(column.name())).matches();
+    return suits(column.name());
+  }
+
+  boolean suits(String name) {
+    return names.matcher(UnfitColumns.words(name)).matches();
   }
 
   /** A category's values, with the likely reference first and the likely event last. */

@@ -12,7 +12,9 @@ import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.wire.SiteCheck;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -31,6 +33,7 @@ final class DraftColumns {
   private final Consumer<DataProblem> warnings;
   private final int rows;
   private final Vocabulary names;
+  private final Map<Integer, String> jobNames = new HashMap<>(); // by column
 
   DraftColumns(Table table, Consumer<DataProblem> warnings) {
     this.table = table;
@@ -54,6 +57,21 @@ final class DraftColumns {
               "the last row seems to hold totals, and sets no range: to keep it out of training, state data.footer-rows (--footer-rows)"));
     }
     names = Vocabulary.ofNames(table.names().stream().map(Words::tidy).toList());
+  }
+
+  /**
+   * The columns with the names, words and units that {@code data.columns} of a site's file gives
+   * them.
+   */
+  static DraftColumns asTheSiteNames(Table table, Consumer<DataProblem> warnings) {
+    DraftColumns columns = new DraftColumns(table, warnings);
+    if (table.source().columns() != null) {
+      for (String name : table.source().columns().keySet()) {
+        columns.jobNames.putIfAbsent(
+            columns.names.indexOf(table.source().column(name, false).name()), name);
+      }
+    }
+    return columns;
   }
 
   /** Whether the last number of a column is the sum of many above it. */
@@ -82,12 +100,16 @@ final class DraftColumns {
   }
 
   ColumnProfile at(int index) {
-    return new ColumnProfile(table, index, rows);
+    return new ColumnProfile(table, index, rows, jobNames.get(index));
   }
 
   /** The column that an option names. */
   ColumnProfile named(String name, String option) {
-    ColumnProfile column = at(table.column(name, option));
+    ColumnProfile column =
+        at(
+            table.column(
+                jobNames.containsValue(name) ? table.source().column(name, false).name() : name,
+                option));
     requireUnambiguous(column);
     return column;
   }
@@ -97,8 +119,12 @@ final class DraftColumns {
     if (column.name().isEmpty() && column.column().gaps() == table.rows()) {
       return List.of();
     }
+    boolean onlyNumbered = !jobNames.isEmpty() && Boolean.FALSE.equals(table.source().header());
     Optional<String> unfit =
-        Feature.isWord(column.name()) && names.indexOf(column.name()) >= 0
+        jobNames.containsKey(column.index())
+                || (!onlyNumbered
+                    && Feature.isWord(column.name())
+                    && names.indexOf(column.name()) >= 0)
             ? UnfitColumns.reason(column)
             : Optional.of("a column needs a name of its own");
     if (column.mostly(cell -> Numeral.of(cell).isNumber())

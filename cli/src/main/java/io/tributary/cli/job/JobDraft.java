@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Writes a first job for a table. A job goes to every site, so ranges are round numbers and not the
@@ -34,6 +35,7 @@ public final class JobDraft {
       "This job trains a predictor. For exact coefficients, odds ratios and confidence intervals, use `job new --analysis logistic` (or linear, poisson, cox).";
 
   static final String WARNING = "# WARNING: ";
+  static final String EACH_SITE = "# each site must set ";
 
   private JobDraft() {}
 
@@ -61,9 +63,7 @@ public final class JobDraft {
   public static List<String> remarks(String job) {
     return job.lines()
         .map(String::strip)
-        .filter(
-            line ->
-                line.startsWith(LEFT_OUT) || line.startsWith(ASSUMED) || line.startsWith(WARNING))
+        .filter(line -> Stream.of(LEFT_OUT, ASSUMED, WARNING, EACH_SITE).anyMatch(line::startsWith))
         .map(line -> line.substring(2))
         .toList();
   }

@@ -96,7 +96,7 @@ final class JobNewCommand extends Verb {
   @Option(
       names = "--sites",
       description =
-          "The number of sites. Default: 2, or as many as gave the statistics. For texts it is left open.")
+          "The number of sites. Default: 2, or as many as gave the statistics, or for an analysis as many as the table's files or its column of sites suggest. For texts it is left open.")
   private Integer sites;
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -122,8 +122,7 @@ final class JobNewCommand extends Verb {
           from != null && !asksForTexts,
           "--analysis drafts from a table: state --from FILE, without the options for texts");
       return write(
-          new AnalysisDraft(tables.read(from), analysis, this::warn)
-              .job(label, name, sites == null ? 2 : sites),
+          new AnalysisDraft(tables.read(from), analysis, this::warn).job(label, name, sites),
           "its columns and values come from your table.");
     }
     if (from != null && !tables.stated().excludesTexts()) {

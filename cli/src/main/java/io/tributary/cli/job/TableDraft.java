@@ -82,6 +82,10 @@ final class TableDraft {
     if (lines.stream().allMatch(line -> line.startsWith("#"))) {
       throw columns.refused("has no column of numbers or categories beside the label");
     }
+    lines.addAll(
+        RepeatedIds.warnings(
+            table,
+            "Validation scores may then be too good, and under DP-SGD each site must state data.person"));
     DraftColumns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
       JobDraft.loneClasses(label.column().spellings()).ifPresent(lines::add);

@@ -1,0 +1,126 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.Usage;
+import io.tributary.client.data.Table;
+import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.model.AnalysisRules.Method;
+import io.tributary.common.random.CounterRandom;
+import io.tributary.simulation.virtual.AnalysisPreview;
+import io.tributary.simulation.virtual.SimulatedData;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of an analysis's draft that depends on its sites: how many, and who applies the
+ * disclosure rules.
+ */
+final class DraftSites {
+  private static final int DEFAULT_COUNT = 2;
+
+  private final Table table;
+  private final Method method;
+  private final int count;
+  private final List<int[]> shares;
+  private final String origin;
+
+  /** Takes the sites that a column or the files suggest; otherwise deals the rows evenly. */
+  DraftSites(
+      Table table, Method method, Optional<ColumnProfile> siteColumn, @Nullable Integer stated) {
+    this.table = table;
+    this.method = method;
+    String column = siteColumn.map(found -> found.column().name()).orElse(null);
+    Collection<List<Integer>> natural =
+        new SimulatedData.TableRows(table, column, null, null).naturalSites(true).values();
+    boolean isNatural =
+        natural.size() > 1
+            && natural.size() <= SumFormat.MAX_SITES
+            && (stated == null || stated == natural.size());
+    count = isNatural ? natural.size() : Objects.requireNonNullElse(stated, DEFAULT_COUNT);
+    Usage.require(
+        count >= 1 && count <= SumFormat.MAX_SITES,
+        "--sites is " + count + " but must be 1 to " + SumFormat.MAX_SITES);
+    shares =
+        isNatural
+            ? natural.stream().map(rows -> rows.stream().mapToInt(row -> row).toArray()).toList()
+            : IntStream.range(0, count)
+                .mapToObj(
+                    site ->
+                        IntStream.range(0, table.rows())
+                            .filter(
+                                row -> Math.floorMod(CounterRandom.deriveSeed(row), count) == site)
+                            .toArray())
+                .toList();
+    origin =
+        stated != null
+            ? ""
+            : JobDraft.ASSUMED
+                + "there are "
+                + count
+                + " sites"
+                + (!isNatural
+                    ? ""
+                    : column == null
+                        ? ", one for each file"
+                        : ", one for each value of " + OneLine.of(column))
+                + "; --sites states another number\n";
+  }
+
+  /** Completes a job whose text ends inside its analysis block. */
+  String complete(String head) {
+    boolean canMask = count >= PrivacyRules.FEWEST_MEMBERS;
+    String atSites = head + ending(false, canMask);
+    JobSpec job = JobSpec.fromYaml(atSites);
+
+    if (shares.stream().noneMatch(rows -> AnalysisPreview.isSmall(job, table, rows))) {
+      return atSites;
+    }
+    if (canMask || method == Method.KAPLAN_MEIER) {
+      return head
+          + "  cells: pooled  # sites have small counts, so the disclosure rules apply to their total\n"
+          + ending(true, canMask);
+    }
+    return atSites
+        + JobDraft.WARNING
+        + "a site with small counts will refuse this job or withhold figures. From --sites "
+        + PrivacyRules.FEWEST_MEMBERS
+        + " on, the draft pools the counts under secure aggregation\n";
+  }
+
+  private String ending(boolean pooled, boolean canMask) {
+    StringBuilder text =
+        new StringBuilder("round: {cohort: " + count + "}  # how many sites\n" + origin);
+    List<String> policy = new ArrayList<>();
+    if (pooled) {
+      policy.add("policy.pooled-cells: true");
+    }
+    if ((pooled || method == Method.TREES) && canMask) {
+      text.append(
+          "privacy: {masked: true}  # secure aggregation: one site's count may be of a single row\n");
+    } else if (pooled || method == Method.TREES) {
+      policy.add("policy.unmasked-histograms: true");
+      text.append(
+          JobDraft.WARNING
+              + "secure aggregation needs "
+              + PrivacyRules.FEWEST_MEMBERS
+              + " sites. Without it, the coordinator sees each site's counts, small ones too\n");
+    }
+    if (!policy.isEmpty()) {
+      text.append(
+          JobDraft.EACH_SITE
+              + String.join(" and ", policy)
+              + (pooled ? ", which trusts the coordinator to withhold small counts\n" : "\n"));
+    }
+    return text
+        + "# A site with a privacy budget must list the method: policy.analyses: ["
+        + method
+        + "]\n";
+  }
+}

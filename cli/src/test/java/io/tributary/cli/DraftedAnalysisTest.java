@@ -1,0 +1,138 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a study lead gets from {@code job new} and {@code simulate} alone. */
+@Timeout(300)
+class DraftedAnalysisTest extends ExampleFederation {
+  private static final Path SHARED = Path.of("../../shared");
+
+  private void table(String header, int rows, IntFunction<String> row) throws IOException {
+    Files.writeString(
+        directory.resolve("t.csv"),
+        IntStream.range(0, rows)
+            .mapToObj(row)
+            .collect(Collectors.joining("\n", header + "\n", "\n")));
+  }
+
+  private static Path shared(String file) {
+    assumeTrue(Files.exists(SHARED.resolve(file)), "../shared is missing");
+    return SHARED.resolve(file);
+  }
+
+  private JsonNode lung(String options) throws IOException {
+    Path data = shared("data/lung/lung.csv");
+    assertThat(
+            run(
+                0,
+                "job new --out ~j.yaml --label status --from " + data + " --analysis " + options))
+        .contains("18 sites", "each site must set policy.pooled-cells: true");
+    JsonNode outcome = json("simulate --job ~j.yaml --site-column inst --data " + data);
+    assertThat(outcome.get("warnings").toString()).contains("1 of 228 rows belong to no site");
+    assertThat(outcome.get("defaultPolicyRefusals"))
+        .hasSize(18)
+        .allMatch(
+            reasons -> reasons.size() == 1 && reasons.toString().contains("policy.pooled-cells"));
+    return outcome.at("/analysis/findings");
+  }
+
+  /** The figures here and in the next test are those of R's package survival. */
+  @Test
+  void lungAtItsEighteenSitesHasCurves() throws IOException {
+    JsonNode found = lung("kaplan-meier --group sex");
+    assertThat(found.get("curves")).allMatch(curve -> curve.get("points").size() >= 4);
+    assertThat(found.findValuesAsText("median")).containsExactly("270.0", "430.0");
+    assertThat(found.at("/logRank/statistic").asDouble()).isCloseTo(10.47894881, within(1e-6));
+  }
+
+  @Test
+  void lungAtItsEighteenSitesHasACoxModel() throws IOException {
+    JsonNode found = lung("cox");
+    assertThat(found.at("/terms/1/estimate").asDouble()).isCloseTo(-0.66125341, within(1e-6));
+    assertThat(found.at("/proportionalHazards/7/statistic").asDouble())
+        .isCloseTo(12.60636741, within(1e-6));
+  }
+
+  @Test
+  void theFourHeartHospitalsHaveAWholeTableOne() throws IOException {
+    Files.createDirectory(directory.resolve("heart"));
+    for (String site : List.of("cleveland", "hungarian", "switzerland", "va")) {
+      Files.copy(
+          shared("data/heart/processed." + site + ".data"),
+          directory.resolve("heart/" + site + ".csv"));
+    }
+    assertThat(run(2, "job new --from ~heart/va.csv --analysis table-one"))
+        .contains("only numbers in its first row");
+    String site = " --config ../examples/hearts/site.yaml";
+    run(0, "job new --from ~heart --analysis table-one --group disease --out ~j.yaml" + site);
+    assertThat(run(0, "simulate --job ~j.yaml --data ~heart" + site))
+        .containsIgnoringWhitespaces(
+            "n 920 411 509", "sex=male, n (%) 726 (78.9)", "disease=ill SMD")
+        .doesNotContain("withheld");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CNSR, 0, 1, '1, 0', true",
+    "is_censored, no, yes, 'yes, no', true",
+    "alive, false, true, 'true, false', true",
+    "cens, 0, 1, '0, 1', true",
+    "censored, censored, dead, 'censored, dead', false",
+    "died, 0, 1, '0, 1', false"
+  })
+  void aFlagOfCensoringIsNotTakenForTheEventInSilence(
+      String column, String one, String other, String values, boolean warns) throws IOException {
+    table("age,time," + column, 200, i -> i % 37 + "," + i % 23 + "," + (i % 2 == 0 ? one : other));
+    String draft = run(0, "job new --from ~t.csv --analysis cox --label " + column);
+    assertThat(draft).contains("values: [" + values + "]");
+    assertThat(draft.contains("WARNING")).isEqualTo(warns);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3000, false", "2999, true"})
+  void oneRepeatedIdAmongThousandsIsNoticed(int patients, boolean warns) throws IOException {
+    table(
+        "PatientID,age,ill",
+        3_000,
+        i -> (90_000_000_000L + i % patients) + "," + i % 37 + "," + i % 2);
+    for (String kind : List.of("", " --analysis logistic")) {
+      assertThat(run(0, "job new --from ~t.csv --label ill" + kind).contains("PatientID repeats"))
+          .isEqualTo(warns);
+    }
+  }
+
+  @Test
+  void aSimulationNamesDoubtfulNumbersBadCellsAndTheSitesThatWouldRefuse() throws IOException {
+    table(
+        "site,grams,weeks",
+        85,
+        i ->
+            (i < 5 ? "tiny," : "large,")
+                + (i % 4 == 0 ? "9" : "1.2")
+                + (10 + i)
+                + ","
+                + (24 + i % 11));
+    run(0, "job new --from ~t.csv --analysis linear --label weeks --out ~j.yaml");
+    String simulation = "simulate --job ~j.yaml --data ~t.csv --site-column site";
+    assertThat(run(0, simulation))
+        .containsPattern("warning: .*grams.*thousands")
+        .contains("1 of 2 sites would refuse this job (tiny)");
+    change("t.csv", ",918,", ",<500,");
+    assertThat(run(1, simulation)).contains("line 10", "<500");
+  }
+}
