@@ -141,4 +141,20 @@ class PooledCellsTest {
     assertThat(table.all().columns().get(0).mean()).isNotNull();
     assertThat(table.groups()).hasSize(2).allMatch(group -> group.columns().get(0).mean() == null);
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "{name: a, values: [u, v, w]}"})
+  void aCrudeOddsRatioWarnsOfASmallCellBehindIt(String covariate) throws IOException {
+    AnalysisPlan plan =
+        SummedRows.plan(
+            "method: logistic, outcome: y, cells: pooled, covariates: [" + covariate + "]", 3);
+    for (int events : new int[] {9, 10, 30, 31}) {
+      List<double[]> rows =
+          IntStream.range(0, 200)
+              .mapToObj(i -> new double[] {i < 40 ? 2 : 1, i < events || i > 150 ? 1 : 0, i % 3})
+              .toList();
+      assertThat(SummedRows.findings(plan, rows).warnings().toString().contains("count below 10"))
+          .isEqualTo(events == 9 || events == 31);
+    }
+  }
 }

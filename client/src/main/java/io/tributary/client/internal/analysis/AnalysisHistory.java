@@ -34,7 +34,7 @@ public final class AnalysisHistory {
 
   /** It names neither a count nor a column, because the coordinator hears it. */
   private static final String REFUSAL =
-      "the job's rows differ by only a few from those of an analysis that this site has answered, which its policy.refuse-similar-rows forbids: use the same rows, by analysis.complete, and the same grid";
+      "this site's policy.refuse-similar-rows forbids rows or curves that differ by only a few from those of an earlier analysis: ask the site, whose log names it. Only jobs that share analysis.complete from the first one on avoid this";
 
   private static final int MAX_BYTES = 4 << 20;
   private static final Logger LOG = LoggerFactory.getLogger(AnalysisHistory.class);

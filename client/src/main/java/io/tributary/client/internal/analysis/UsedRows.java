@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * subtraction, although each keeps to the disclosure rules.
  *
  * @param sets by what they are, such as "values of age"
- * @param step of a survival curve's grid; else null
+ * @param curve the step and the group of survival curves, which decide how they are thinned; else
+ *     null
  */
-record UsedRows(Map<String, RowSet> sets, @Nullable Double step) {
+record UsedRows(Map<String, RowSet> sets, @Nullable String curve) {
   private static final String EVENTS = "events of ";
 
   /**
@@ -60,7 +61,11 @@ record UsedRows(Map<String, RowSet> sets, @Nullable Double step) {
           EVENTS + name(rules.event()),
           RowSet.of(events(rules, rows, used), keys(rules.event(), rows)));
     }
-    return new UsedRows(sets, rules.grid() == null ? null : rules.grid().step());
+    return new UsedRows(
+        sets,
+        rules.grid() == null
+            ? null
+            : rules.grid().step() + (rules.group() == null ? "" : " by " + name(rules.group())));
   }
 
   private static String name(Variable variable) {
@@ -115,16 +120,16 @@ record UsedRows(Map<String, RowSet> sets, @Nullable Double step) {
             .map(Map.Entry::getKey)
             .min(Comparator.comparing(name -> name.startsWith(EVENTS)))
             .map(name -> "its %s differ by fewer than %s from those".formatted(name, leastCell));
-    boolean otherGrid =
+    boolean otherCurve =
         leastCell > 1
-            && step != null
-            && earlier.step != null
-            && !step.equals(earlier.step)
+            && curve != null
+            && earlier.curve != null
+            && !curve.equals(earlier.curve)
             && sets.keySet().stream()
                 .anyMatch(name -> name.startsWith(EVENTS) && earlier.sets.containsKey(name));
-    return few.isEmpty() && otherGrid
+    return few.isEmpty() && otherCurve
         ? Optional.of(
-            "its grid has another step, so its points may differ by a few events from those")
+            "its curves have another step or other groups, so their counts may differ by a few events from those")
         : few;
   }
 }

@@ -28,6 +28,8 @@ class UsedRowsTest {
             i -> 30 + i * 7 % 50,
             "died",
             i -> i % 2,
+            "arm",
+            i -> i / 2 % 2,
             "days",
             i -> 3.0 * i,
             "bmi",
@@ -59,6 +61,10 @@ class UsedRowsTest {
         "method: table-one, columns: [crp]| method: linear, outcome: crp, covariates: [bmi] | none",
         CURVE + "{step: 30, end: 360}|" + CURVE + "{step: 30, end: 373}| its events of died differ",
         CURVE + "{step: 30, end: 360}|" + CURVE + "{step: 40, end: 360}| another step",
+        CURVE
+            + "{step: 30, end: 360}|"
+            + CURVE
+            + "{step: 30, end: 360}, group: {name: arm, values: [0, 1]}| other groups",
         CURVE + "{step: 30, end: 360}|" + CURVE + "{step: 30, end: 600}| none"
       })
   void twoJobsOnOneTableAreNoticedIfAFewRowsSetThemApart(String one, String other, String finding) {

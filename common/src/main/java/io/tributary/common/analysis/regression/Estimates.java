@@ -98,6 +98,11 @@ final class Estimates {
         warnings.add(sites.get(s) + " has no complete row, and adds nothing");
       }
     }
+    List<Regression.Term> terms =
+        IntStream.range(0, size)
+            .mapToObj(i -> term(i, Math.sqrt(covariance.get(i).get(i)), width))
+            .toList();
+    CrudeCells.warning(plan.rules(), census, terms, covariance).ifPresent(warnings::add);
     return new Regression(
         formula(),
         Kinds.with(census.rows(), "used-by-site", bySite),
@@ -111,9 +116,7 @@ final class Estimates {
                 Method.COX,
                 "hazard ratio")
             .get(method),
-        IntStream.range(0, size)
-            .mapToObj(i -> term(i, Math.sqrt(covariance.get(i).get(i)), width))
-            .toList(),
+        terms,
         aliased,
         covariance,
         linear || method == Method.POISSON

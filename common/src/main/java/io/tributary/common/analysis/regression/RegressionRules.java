@@ -31,9 +31,9 @@ final class RegressionRules {
       if (variable.log() != null) {
         verdicts.add(
             Verdict.of(
-                variable.name() + " is above 0, as its logarithm needs",
+                variable.name() + " is above 0",
                 DoubleStream.of(rows.column(variable.name())).allMatch(value -> value > 0),
-                "mend these rows, or take knots in place of log"));
+                "its logarithm needs that: mend these rows, or take knots in place of log"));
       }
     }
     if (rules.method() == Method.COX) {

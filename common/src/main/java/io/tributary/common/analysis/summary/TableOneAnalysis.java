@@ -346,6 +346,10 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
     required.keySet().retainAll(SiteRows.required(rules));
     List<String> warnings =
         new ArrayList<>(Kinds.with(rows, "missing", required).warning().stream().toList());
+    pooled.stream()
+        .skip(1)
+        .filter(group -> group.rows() == 0)
+        .forEach(group -> warnings.add("the group " + group.name() + " occurs at no site"));
     List<String> withheld =
         pooled.stream()
             .flatMap(part -> part.columns().stream())

@@ -67,22 +67,25 @@ final class Thinning {
 
   private boolean fitsNumbersAtRisk(int estimate) {
     int next = estimate + 1;
-    return atRisk.stream().noneMatch(time -> tellFewEvents(time, estimate))
+    return atRisk.stream().noneMatch(time -> implySmallCount(time, estimate))
         && !(next < table.end()
             && atRisk.contains(next)
             && isSmall(table.censored(0, next, group)));
   }
 
-  /** Until somebody is censored, a number at risk counts the events so far, as an estimate does. */
-  private boolean tellFewEvents(int timeAtRisk, int estimate) {
-    return table.censored(0, timeAtRisk, group) == 0
-        && isSmall(Math.abs(table.events(timeAtRisk, estimate + 1, group)));
+  /** Until somebody is censored, a number at risk tells the events so far, and the reverse. */
+  private boolean implySmallCount(int timeAtRisk, int estimate) {
+    int next = estimate + 1;
+    return (table.censored(0, timeAtRisk, group) == 0
+            && isSmall(Math.abs(table.events(timeAtRisk, next, group))))
+        || (table.censored(0, next, group) == 0
+            && isSmall(Math.abs(table.atRisk(next, group) - table.atRisk(timeAtRisk, group))));
   }
 
   private void offerAtRisk(int time) {
     if (isApart(time, atRisk, i -> table.atRisk(i, group))
-        && Stream.of(estimates.lower(time), estimates.ceiling(time), table.end() - 1)
-            .noneMatch(estimate -> estimate != null && tellFewEvents(time, estimate))) {
+        && Stream.concat(estimates.stream(), Stream.of(table.end() - 1))
+            .noneMatch(estimate -> implySmallCount(time, estimate))) {
       atRisk.add(time);
     }
   }

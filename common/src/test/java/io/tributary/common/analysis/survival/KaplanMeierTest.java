@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -88,7 +89,7 @@ class KaplanMeierTest {
   }
 
   /** Survival and Greenwood's sum after each death. */
-  private static TreeMap<Double, double[]> exact(List<Patient> patients) {
+  private static NavigableMap<Double, double[]> exact(List<Patient> patients) {
     TreeMap<Double, double[]> curve = new TreeMap<>(Map.of(-1.0, new double[] {1, 0}));
     for (int time : deaths(patients)) {
       double n = (double) count(patients, each -> each.time >= time);
@@ -117,7 +118,7 @@ class KaplanMeierTest {
     for (Curve curve : found.curves()) {
       List<Patient> own =
           patients.stream().filter(each -> each.group == Integer.parseInt(curve.group())).toList();
-      TreeMap<Double, double[]> exact = exact(own);
+      NavigableMap<Double, double[]> exact = exact(own);
       assertThat(curve.rows()).isEqualTo(own.size());
       assertThat(curve.events()).isIn(null, count(own, Patient::died));
       long events = 0;
@@ -157,7 +158,13 @@ class KaplanMeierTest {
   }
 
   /** Subtracts the published counts from each other, as a reader could. */
-  private static void assertNoSmallCount(Curve curve, int step) {
+  private static void assertNoSmallCount(Curve curve, int step, List<Patient> patients) {
+    int firstCensoring =
+        patients.stream()
+            .filter(each -> !each.died && each.group == Integer.parseInt(curve.group()))
+            .mapToInt(Patient::time)
+            .min()
+            .orElse(Integer.MAX_VALUE);
     Map<Double, Long> atRisk = new HashMap<>(Map.of(Double.MAX_VALUE, 0L));
     Map<Double, Long> eventsBefore = new HashMap<>(Map.of(0.0, 0L));
     eventsBefore.put(Double.MAX_VALUE, curve.events());
@@ -167,6 +174,9 @@ class KaplanMeierTest {
       events += point.events();
       atRisk.put(point.time(), point.atRisk());
       eventsBefore.put(point.time() + step, events);
+      if (point.time() < firstCensoring) { // so far, survival is the share that is at risk
+        atRisk.put(point.time() + step / 2.0, curve.rows() - events);
+      }
     }
     atRisk.values().removeIf(Objects::isNull);
     eventsBefore.values().removeIf(Objects::isNull);
@@ -210,7 +220,11 @@ class KaplanMeierTest {
             .as("seed %d", seed)
             .satisfies(
                 any -> assertTrueOrWithheld(found, onGrid(patients, step, end)),
-                any -> found.curves().forEach(curve -> assertNoSmallCount(curve, step)));
+                any ->
+                    found
+                        .curves()
+                        .forEach(
+                            curve -> assertNoSmallCount(curve, step, onGrid(patients, step, end))));
         points[seed % 2] += found.times().size();
       }
     }
