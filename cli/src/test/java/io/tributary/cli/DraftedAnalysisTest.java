@@ -135,4 +135,17 @@ class DraftedAnalysisTest extends ExampleFederation {
     change("t.csv", ",918,", ",<500,");
     assertThat(run(1, simulation)).contains("line 10", "<500");
   }
+
+  @Test
+  void aSimulationNamesAnImpossibleValueAFewDroppedRowsAndARepeatedId() throws IOException {
+    table(
+        "id,age,time,died",
+        120,
+        i -> i / 2 + "," + (i == 3 ? "" : i % 37) + "," + (i * 7 % 23 + 1) + "," + i % 2);
+    run(0, "job new --from ~t.csv --analysis cox --label died --out ~j.yaml");
+    String simulation = "simulate --job ~j.yaml --data ~t.csv --sites 2";
+    assertThat(run(0, simulation)).contains("id repeats", "only 1 of 120 rows");
+    change("t.csv", "\n20,3,", "$0-");
+    assertThat(run(1, simulation)).contains("line 42 is the first row", "time is never negative");
+  }
 }

@@ -66,10 +66,7 @@ final class AnalysisDraft {
             .filter(ColumnRoles.SITE::suits)
             .filter(column -> column.column().complete() && column.values().size() > 1)
             .findFirst();
-    lines.addAll(
-        RepeatedIds.warnings(
-            table,
-            "The analysis takes rows for independent patients, so its intervals would be too narrow: keep one row for each"));
+    RepeatedIds.inAnalysis(table).forEach(warning -> lines.add(JobDraft.WARNING + warning));
     if (asked.method == Method.TABLE_ONE) {
       group();
       listed("columns", chosen());

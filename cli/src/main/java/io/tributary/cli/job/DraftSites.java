@@ -74,8 +74,13 @@ final class DraftSites {
   }
 
   /** Completes a job whose text ends inside its analysis block. */
-  String complete(String head) {
+  String complete(String start) {
     boolean canMask = count >= PrivacyRules.FEWEST_MEMBERS;
+    String head =
+        method == Method.TREES
+            ? start
+            : start
+                + "  # Two results that differ by a few patients expose them. From a paper's first job on, list\n  # all its columns here, so that every job uses the same rows.\n  # complete: [a, b]\n";
     String atSites = head + ending(false, canMask);
     JobSpec job = JobSpec.fromYaml(atSites);
 

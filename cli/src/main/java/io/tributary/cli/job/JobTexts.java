@@ -242,7 +242,7 @@ final class JobTexts {
             out.println("    " + check.refusal());
           } else if (check.usableRows() == null) {
             out.println(
-                "    it has not counted its data; a site of the release b11c14c cannot check it at all");
+                "    it gives no count of rows, as is usual under secure aggregation (a site of the release b11c14c does not check its data at all)");
           }
           if (!check.otherUnits().isEmpty()) {
             out.println(

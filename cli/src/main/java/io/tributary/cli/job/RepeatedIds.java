@@ -14,14 +14,21 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** Finds a column that seems to identify patients, and has one of them twice. */
-final class RepeatedIds {
+public final class RepeatedIds {
   private static final Pattern PERSON =
       Pattern.compile(
           "(.* )?((pat|pt|patient|patienten|subj|usubj|subject|participant|person|customer|nhs) ?(id|no|nr|nbr|num|number|nummer|code|key|identifier|#)|mrn|ssn)|[pe]?id|record id|patient|subject|participant|person");
 
   private RepeatedIds() {}
 
-  /** A comment for each such column, which ends with this advice. It quotes no id. */
+  /** The warnings about the table of an analysis. */
+  public static List<String> inAnalysis(Table table) {
+    return warnings(
+        table,
+        "The analysis takes rows for independent patients, so its intervals would be too narrow: keep one row for each");
+  }
+
+  /** A warning for each such column, which ends with this advice. It quotes no id. */
   static List<String> warnings(Table table, String advice) {
     List<String> names = table.names();
     // Sites number their patients independently, so an id repeats only within one.
@@ -37,8 +44,7 @@ final class RepeatedIds {
                     && repeats(table, c, site))
         .mapToObj(
             c ->
-                JobDraft.WARNING
-                    + OneLine.of(names.get(c))
+                OneLine.of(names.get(c))
                     + " repeats, so a patient seems to have more than one row. "
                     + advice)
         .toList();

@@ -82,10 +82,10 @@ final class TableDraft {
     if (lines.stream().allMatch(line -> line.startsWith("#"))) {
       throw columns.refused("has no column of numbers or categories beside the label");
     }
-    lines.addAll(
-        RepeatedIds.warnings(
+    RepeatedIds.warnings(
             table,
-            "Validation scores may then be too good, and under DP-SGD each site must state data.person"));
+            "Validation scores may then be too good, and under DP-SGD each site must state data.person")
+        .forEach(warning -> lines.add(JobDraft.WARNING + warning));
     DraftColumns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
       JobDraft.loneClasses(label.column().spellings()).ifPresent(lines::add);

@@ -1,5 +1,6 @@
 package io.tributary.cli.simulate;
 
+import io.tributary.cli.job.RepeatedIds;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
@@ -43,6 +44,9 @@ final class RunPrinter implements RunListener {
   @Override
   public SimulationListener begins(SimulationOptions options) {
     JobSpec job = options.job();
+    if (job.analysis() != null && options.data() instanceof SimulatedData.TableRows rows) {
+      RepeatedIds.inAnalysis(rows.table()).forEach(this::warning);
+    }
     display =
         new SimulationDisplay(
             out,

@@ -1,7 +1,6 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.SitePolicy;
-import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.internal.analysis.SiteAnalysis;
@@ -66,7 +65,7 @@ public final class AnalysisPreview {
    * Checks the table of a simulated analysis, and returns the refusals by site. The table is the
    * user's own, so the messages name its cells.
    *
-   * @throws UserErrorException if a cell cannot be read
+   * @throws UserErrorException if a cell cannot be used
    */
   public static SortedMap<String, List<String>> check(
       SimulationOptions options, Consumer<String> warnings) {
@@ -93,33 +92,12 @@ public final class AnalysisPreview {
         .removeIf(
             site ->
                 job.analysis().sites() != null && !job.analysis().sites().contains(site.value()));
-    requireReadable(
-        new TableColumns(
-            data.table(),
-            shares.values().stream().flatMapToInt(IntStream::of).sorted().toArray(),
-            job.analysis()),
-        warnings);
+    int[] dealt = shares.values().stream().flatMapToInt(IntStream::of).sorted().toArray();
+    AnalysisTableCheck.require(job, data.table(), dealt, warnings);
     shares.forEach((site, rows) -> refusals.put(site.value(), refusals(job, data.table(), rows)));
     refusals.values().removeIf(List::isEmpty);
     describe(refusals, shares.size(), warnings);
     return refusals;
-  }
-
-  private static void requireReadable(TableColumns columns, Consumer<String> warnings) {
-    List<String> errors = new ArrayList<>();
-    for (DataProblem problem : columns.problems()) {
-      String text = OneLine.of(problem.toString(), Integer.MAX_VALUE);
-      if (problem.severity() == DataProblem.Severity.WARNING) {
-        warnings.accept(text);
-      } else {
-        errors.add(text);
-      }
-    }
-    if (!errors.isEmpty()) {
-      throw UserErrorException.failed(
-          String.join("\n", errors)
-              + "\nA simulation takes a site's file by --config, and the codes of missing values by --missing-values.");
-    }
   }
 
   private static void describe(
