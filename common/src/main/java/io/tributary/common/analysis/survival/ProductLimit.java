@@ -4,7 +4,10 @@ import io.tributary.common.analysis.Distributions;
 import io.tributary.common.analysis.result.SurvivalCurves.Point;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The estimator of Kaplan and Meier, with the intervals and medians of R's survfit. */
@@ -61,5 +64,12 @@ final class ProductLimit {
       }
     }
     return whole ? reached : null;
+  }
+
+  /** The index of the first point with a survival of exactly one half. */
+  static OptionalInt atOneHalf(List<Point> points) {
+    return IntStream.range(0, points.size())
+        .filter(i -> Math.abs(Objects.requireNonNull(points.get(i).survival()) - 0.5) < NEAR)
+        .findFirst();
   }
 }

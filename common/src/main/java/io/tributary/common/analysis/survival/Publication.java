@@ -71,8 +71,9 @@ record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
       @Nullable Double expected) {
     List<Integer> round =
         roundTimes(rules.grid()).stream().map(times::indexOf).filter(i -> i >= 0).toList();
-    Thinning shown = new Thinning(table, group, rules.cellBound(), round);
     List<Point> all = ProductLimit.points(table, group, times, rules.confidenceLevel());
+    Thinning shown =
+        new Thinning(table, group, rules.cellBound(), round, ProductLimit.atOneHalf(all));
     boolean fewEvents = Verdict.isSmall(table.events(0, table.end(), group), rules.cellBound());
     boolean whole = table.atRisk(times.size(), group) == 0;
     List<Point> forMedian = fewEvents ? List.of() : all;

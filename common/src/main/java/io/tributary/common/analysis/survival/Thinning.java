@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
@@ -22,11 +23,25 @@ final class Thinning {
   private final int group;
   private final int least;
   private final boolean needed;
+  private final List<Integer>
+      toldAnyway; // times up to which the median or the total tells the events
   private final NavigableSet<Integer> estimates = new TreeSet<>();
   private final NavigableSet<Integer> atRisk = new TreeSet<>();
 
-  /** Thins a curve, and prefers the numbers at risk at these round times to all others. */
-  Thinning(LifeTable table, int group, int least, Collection<Integer> roundTimes) {
+  /**
+   * Thins a curve, and prefers the numbers at risk at these round times to all others.
+   *
+   * @param atOneHalf where survival is exactly one half, which the median then tells as an estimate
+   *     does
+   */
+  Thinning(
+      LifeTable table,
+      int group,
+      int least,
+      Collection<Integer> roundTimes,
+      OptionalInt atOneHalf) {
+    toldAnyway =
+        IntStream.concat(atOneHalf.stream(), IntStream.of(table.end() - 1)).boxed().toList();
     this.table = table;
     this.group = group;
     this.least = least;
@@ -56,13 +71,18 @@ final class Thinning {
       boolean due =
           events >= least || (events == 0 && i > 0 && (i == end - 1 || roundTimes.contains(i)));
       if (due
-          && !isSmall(table.events(i + 1, end, group))
+          && fitsWhatIsTold(i)
           && !isSmall(table.atRisk(0, group) - table.events(0, i + 1, group))
           && fitsNumbersAtRisk(i)) {
         estimates.add(i);
         from = i + 1;
       }
     }
+  }
+
+  private boolean fitsWhatIsTold(int estimate) {
+    return toldAnyway.stream()
+        .noneMatch(time -> isSmall(Math.abs(table.events(estimate + 1, time + 1, group))));
   }
 
   private boolean fitsNumbersAtRisk(int estimate) {
@@ -84,7 +104,7 @@ final class Thinning {
 
   private void offerAtRisk(int time) {
     if (isApart(time, atRisk, i -> table.atRisk(i, group))
-        && Stream.concat(estimates.stream(), Stream.of(table.end() - 1))
+        && Stream.concat(estimates.stream(), toldAnyway.stream())
             .noneMatch(estimate -> implySmallCount(time, estimate))) {
       atRisk.add(time);
     }

@@ -282,4 +282,16 @@ class KaplanMeierTest {
           .noneMatch(one -> alive.stream().anyMatch(other -> one > other && one - other < 10));
     }
   }
+
+  @Test
+  void aMedianBetweenTwoTimesCountsAsAPointOfTheCurve() throws IOException {
+    List<Patient> patients =
+        IntStream.rangeClosed(1, 26).mapToObj(i -> new Patient(i, 0, true, i % 3)).toList();
+    Curve curve =
+        ((SurvivalCurves) SummedRows.findings(plan(1, 400, 3, "cells: pooled"), rows(patients)))
+            .curves()
+            .get(0);
+    assertThat(curve.median()).isEqualTo(13.5);
+    assertThat(curve.points()).extracting(Point::events).containsExactly(13L);
+  }
 }
