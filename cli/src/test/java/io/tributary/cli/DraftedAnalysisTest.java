@@ -148,4 +148,11 @@ class DraftedAnalysisTest extends ExampleFederation {
     change("t.csv", "\n20,3,", "$0-");
     assertThat(run(1, simulation)).contains("line 42 is the first row", "time is never negative");
   }
+
+  @Test
+  void aCurveWithoutCensoringIsDraftedOnARoundGrid() throws IOException {
+    table("years,died", 73, i -> i / 10.0 + ",1");
+    assertThat(run(0, "job new --from ~t.csv --analysis kaplan-meier --label died"))
+        .contains("values: [0, 1]", "{step: 0.05, end: 7.5}", "policy.unmasked-histograms");
+  }
 }

@@ -217,11 +217,16 @@ final class AnalysisDraft {
     lines.add(asked.method == Method.KAPLAN_MEIER ? grid(time) : "proportional-hazards-test: true");
   }
 
-  /** The end is a multiple of ten steps, so that the job does not tell the longest follow-up. */
+  /**
+   * The step is 1, 2 or 5 times a power of ten. The end is a multiple of ten steps, so that the job
+   * does not tell the longest follow-up.
+   */
   private static String grid(ColumnProfile time) {
     double longest = time.amounts().getMax();
-    BigDecimal step =
+    BigDecimal rough =
         new BigDecimal(Math.max(longest / GRID_STEPS, time.isWhole() ? 1 : 0), new MathContext(1));
+    int digit = rough.unscaledValue().intValue();
+    BigDecimal step = BigDecimal.valueOf(digit >= 5 ? 5 : Math.min(digit, 2), rough.scale());
     BigDecimal end =
         step.multiply(BigDecimal.valueOf(10 * (long) Math.ceil(longest / step.doubleValue() / 10)));
     return "grid: {step: %s, end: %s}  # times are rounded up to a step, and censored at the end"
@@ -259,6 +264,17 @@ final class AnalysisDraft {
   }
 
   private void event(String key, ColumnProfile column) {
+    if (asked.isSurvival()
+        && column.values().equals(List.of("1"))
+        && column.column().gaps() == 0
+        && EventCoding.of(column.name(), "1") == EventCoding.MARKS_EVENT) {
+      lines.add(key + ": {name: " + shortForm(column) + ", values: [0, 1]}");
+      lines.add(
+          JobDraft.WARNING
+              + OneLine.of(column.name())
+              + " is 1 in every row: check that all had the event, and that other sites write 0 for a censored row");
+      return;
+    }
     if (!isBinary(column)) {
       throw columns.refused(
           "has %s different values in %s, but the %s of %s has two: name another --label, recode it, or state --missing-values"

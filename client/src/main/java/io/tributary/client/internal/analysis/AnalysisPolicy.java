@@ -28,7 +28,10 @@ public final class AnalysisPolicy {
               + rules.method();
     } else if (rules.poolsCells() && !Boolean.TRUE.equals(policy.pooledCells())) {
       why =
-          "analysis.cells is pooled, which leaves the disclosure rules to the coordinator: this site allows that only with policy.pooled-cells: true";
+          "analysis.cells is pooled, which leaves the disclosure rules to the coordinator: this site allows that only with policy.pooled-cells: true"
+              + (job.masksUpdates()
+                  ? ""
+                  : " and, without secure aggregation, policy.unmasked-histograms: true");
     } else if (analysis.needsMasks()
         && !job.masksUpdates()
         && !Boolean.TRUE.equals(policy.unmaskedHistograms())) {

@@ -27,8 +27,10 @@ public final class AnalysisReport {
 
   private final AnalysisResult result;
   private final FindingsView view;
+  private final AnalysisRules rules;
 
   AnalysisReport(AnalysisRules rules, AnalysisResult result) {
+    this.rules = rules;
     this.result = result;
     this.view = view(rules, result.findings());
   }
@@ -129,7 +131,12 @@ public final class AnalysisReport {
                         + (result.findings() instanceof BoostedTrees
                             ? ""
                             : " (complete-case analysis)"),
-                view.methods(),
+                (rules.complete() == null || rules.complete().isEmpty()
+                        ? ""
+                        : "Records also needed a value of "
+                            + String.join(", ", rules.complete())
+                            + ". ")
+                    + view.methods(),
                 counted(result.rounds(), "round"),
                 result.masked() ? ", combined by secure aggregation" : "",
                 evidence);

@@ -109,11 +109,12 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
     return (rules.group() == null ? "" : rules.group().name() + "=") + curve.group();
   }
 
-  private static Figure median(Curve curve, @Nullable Double time) {
+  /** In a CSV file, an empty median is one that is not reached, so a withheld one is a word. */
+  private static Object median(Curve curve, @Nullable Double time) {
     if (time != null) {
       return Figures.exact(time);
     }
-    return curve.medianWithheld() ? Figures.WITHHELD : new Figure(null, "not reached");
+    return curve.medianWithheld() ? Figures.WITHHELD.text() : new Figure(null, "not reached");
   }
 
   private ProbabilityPlot.Curve drawn(Curve curve) {
@@ -183,6 +184,7 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
             ? " Figures that would show a count of fewer than %s records were withheld; none was altered."
                 .formatted(found.leastCell())
             : "")
+        + (found.times().isEmpty() ? " That left no estimate of survival to report." : "")
         + (found.logRank() == null
             ? ""
             : " Groups were compared by the log-rank test on that grid.")

@@ -341,6 +341,12 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
         warnings(rows, pooled));
   }
 
+  private String remedy() {
+    return plan.sites() > 2
+        ? "analysis.cells: pooled"
+        : "with a third site, analysis.cells: pooled";
+  }
+
   private List<String> warnings(RowCounts rows, List<Part> pooled) {
     Map<String, Long> required = new LinkedHashMap<>(rows.missing());
     required.keySet().retainAll(SiteRows.required(rules));
@@ -363,15 +369,15 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
               .formatted(
                   String.join(", ", withheld),
                   rules.cellBound(),
-                  rules.poolsCells()
-                      ? ""
-                      : " of a site; analysis.cells: pooled shows more totals"));
+                  rules.poolsCells() ? "" : " of a site; " + remedy() + " shows more totals"));
     }
     if (numbers > 0 && ColumnSums.siteBound(rules) > 1) {
       warnings.add(
           "sites count in blocks of "
               + rules.cellBound()
-              + " rows, so a quartile of all rows may be known only as a range; analysis.cells: pooled makes it exact");
+              + " rows, so a quartile of all rows may be known only as a range, or not at all; "
+              + remedy()
+              + " makes it exact");
     }
     return warnings;
   }
