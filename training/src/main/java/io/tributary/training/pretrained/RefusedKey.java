@@ -13,8 +13,8 @@ public final class RefusedKey extends RuntimeException {
           "rope_(scaling|parameters)\\.(rope_)?type|(attention|mlp)_bias|use_sliding_window|layer_types"
               + "|hidden_act|activation(_function)?|scale_attn_(weights|by_inverse_layer_idx)");
 
-  /** {@code HuggingFaceConfig} calls this by reflection. */
-  RefusedKey(String key) {
+  /** Takes the key, with a dot after each group that it is in. */
+  public RefusedKey(String key) {
     super(key);
   }
 

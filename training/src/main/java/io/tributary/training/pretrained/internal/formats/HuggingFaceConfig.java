@@ -13,7 +13,6 @@ import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.pretrained.RefusedKey;
 import java.io.IOException;
-import java.lang.reflect.Constructor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -217,20 +216,6 @@ public final class HuggingFaceConfig {
                 : " is " + Malformed.shown(value.isValueNode() ? value.asText() : value.toString()))
             + ": "
             + why,
-        refusedKey(Malformed.shown(key)));
-  }
-
-  /**
-   * Released programs may look for this cause, but a public constructor would join the API for
-   * ever.
-   */
-  private static RefusedKey refusedKey(String key) {
-    try {
-      Constructor<RefusedKey> constructor = RefusedKey.class.getDeclaredConstructor(String.class);
-      constructor.setAccessible(true);
-      return constructor.newInstance(key);
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("RefusedKey has no constructor that takes a key", e);
-    }
+        new RefusedKey(Malformed.shown(key)));
   }
 }
