@@ -35,14 +35,15 @@ class DraftedAnalysisTest extends ExampleFederation {
     return SHARED.resolve(file);
   }
 
-  private JsonNode lung(String options) throws IOException {
+  private JsonNode lung(String options, String simulation) throws IOException {
     Path data = shared("data/lung/lung.csv");
     assertThat(
             run(
                 0,
                 "job new --out ~j.yaml --label status --from " + data + " --analysis " + options))
         .contains("18 sites", "each site must set policy.pooled-cells: true");
-    JsonNode outcome = json("simulate --job ~j.yaml --site-column inst --data " + data);
+    JsonNode outcome =
+        json("simulate --job ~j.yaml --site-column inst --data " + data + simulation);
     assertThat(outcome.get("warnings").toString()).contains("1 of 228 rows belong to no site");
     assertThat(outcome.get("defaultPolicyRefusals"))
         .hasSize(18)
@@ -54,7 +55,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   /** The figures here and in the next test are those of R's package survival. */
   @Test
   void lungAtItsEighteenSitesHasCurves() throws IOException {
-    JsonNode found = lung("kaplan-meier --group sex");
+    JsonNode found = lung("kaplan-meier --group sex", " --masks");
     assertThat(found.get("curves")).allMatch(curve -> curve.get("points").size() >= 4);
     assertThat(found.findValuesAsText("median")).containsExactly("270.0", "430.0");
     assertThat(found.at("/logRank/statistic").asDouble()).isCloseTo(10.47894881, within(1e-6));
@@ -62,7 +63,7 @@ class DraftedAnalysisTest extends ExampleFederation {
 
   @Test
   void lungAtItsEighteenSitesHasACoxModel() throws IOException {
-    JsonNode found = lung("cox");
+    JsonNode found = lung("cox", "");
     assertThat(found.at("/terms/1/estimate").asDouble()).isCloseTo(-0.66125341, within(1e-6));
     assertThat(found.at("/proportionalHazards/7/statistic").asDouble())
         .isCloseTo(12.60636741, within(1e-6));
@@ -154,5 +155,17 @@ class DraftedAnalysisTest extends ExampleFederation {
     table("years,died", 73, i -> i / 10.0 + ",1");
     assertThat(run(0, "job new --from ~t.csv --analysis kaplan-meier --label died"))
         .contains("values: [0, 1]", "{step: 0.05, end: 7.5}", "policy.unmasked-histograms");
+  }
+
+  @Test
+  void moreThanTenUnnamedSitesAreToldToNameTheirCommittee() throws IOException {
+    table("years,died", 120, i -> i % 17 + "," + i % 2);
+    assertThat(
+            run(
+                0,
+                "job new --from ~t.csv --analysis kaplan-meier --label died --sites 11 --out ~j.yaml"))
+        .contains("needs privacy.members");
+    assertThat(run(0, "simulate --job ~j.yaml --data ~t.csv --sites 11"))
+        .contains("needs privacy.members");
   }
 }

@@ -9,6 +9,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.simulation.virtual.AnalysisPreview;
+import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -30,16 +31,24 @@ final class DraftSites {
   private final int count;
   private final List<int[]> shares;
   private final String origin;
+  private final SimulatedData.TableRows rows;
+  private final boolean isNatural;
 
   /** Takes the sites that a column or the files suggest; otherwise deals the rows evenly. */
   DraftSites(
       Table table, Method method, Optional<ColumnProfile> siteColumn, @Nullable Integer stated) {
     this.table = table;
     this.method = method;
-    String column = siteColumn.map(found -> found.column().name()).orElse(null);
-    Collection<List<Integer>> natural =
-        new SimulatedData.TableRows(table, column, null, null).naturalSites(true).values();
-    boolean isNatural =
+    int files = new SimulatedData.TableRows(table, null, null, null).naturalSites().size();
+    // Where both agree, the files name the sites, as they do in a simulation.
+    String column =
+        siteColumn
+            .filter(found -> found.values().size() != files)
+            .map(found -> found.column().name())
+            .orElse(null);
+    rows = new SimulatedData.TableRows(table, column, null, null);
+    Collection<List<Integer>> natural = rows.naturalSites(true).values();
+    isNatural =
         natural.size() > 1
             && natural.size() <= SumFormat.MAX_SITES
             && (stated == null || stated == natural.size());
@@ -49,7 +58,7 @@ final class DraftSites {
         "--sites is " + count + " but must be 1 to " + SumFormat.MAX_SITES);
     shares =
         isNatural
-            ? natural.stream().map(rows -> rows.stream().mapToInt(row -> row).toArray()).toList()
+            ? natural.stream().map(share -> share.stream().mapToInt(row -> row).toArray()).toList()
             : IntStream.range(0, count)
                 .mapToObj(
                     site ->
@@ -81,16 +90,16 @@ final class DraftSites {
             ? start
             : start
                 + "  # Two results that differ by a few patients expose them. From a paper's first job on, list\n  # all its columns here, so that every job uses the same rows.\n  # complete: [a, b]\n";
-    String atSites = head + ending(false, canMask);
-    JobSpec job = JobSpec.fromYaml(atSites);
+    JobSpec job = JobSpec.fromYaml(head + cohort());
+    String atSites = head + ending(job, false, canMask);
 
-    if (shares.stream().noneMatch(rows -> AnalysisPreview.isSmall(job, table, rows))) {
+    if (shares.stream().noneMatch(share -> AnalysisPreview.isSmall(job, table, share))) {
       return atSites;
     }
     if (canMask || method == Method.KAPLAN_MEIER) {
       return head
           + "  cells: pooled  # sites have small counts, so the disclosure rules apply to their total\n"
-          + ending(true, canMask);
+          + ending(job, true, canMask);
     }
     return atSites
         + JobDraft.WARNING
@@ -99,16 +108,38 @@ final class DraftSites {
         + " on, the draft pools the counts under secure aggregation\n";
   }
 
-  private String ending(boolean pooled, boolean canMask) {
-    StringBuilder text =
-        new StringBuilder("round: {cohort: " + count + "}  # how many sites\n" + origin);
+  private String cohort() {
+    return "round: {cohort: " + count + "}  # how many sites\n" + origin;
+  }
+
+  /** Not all of many sites can be on the committee that unmasks a sum, so the job must name it. */
+  private String secureAggregation(JobSpec job) {
+    String line =
+        "privacy: {masked: true%s}  # secure aggregation: one site's count may be of a single row\n";
+    if (count <= PrivacyRules.MOST_MEMBERS) {
+      return line.formatted("");
+    }
+    if (!isNatural) {
+      return line.formatted("") + JobDraft.WARNING + AnalysisPreview.NEEDS_MEMBERS + "\n";
+    }
+    List<String> members =
+        rows.deal(job, Partition.parse("by-file"), count, 1).keySet().stream()
+            .limit(PrivacyRules.MOST_MEMBERS)
+            .map(site -> "'" + site.value() + "'")
+            .toList();
+    return line.formatted(", members: " + members)
+        + JobDraft.WARNING
+        + "privacy.members names the sites that unmask each sum, as the table calls them: if their certificates have other names, write those\n";
+  }
+
+  private String ending(JobSpec job, boolean pooled, boolean canMask) {
+    StringBuilder text = new StringBuilder(cohort());
     List<String> policy = new ArrayList<>();
     if (pooled) {
       policy.add("policy.pooled-cells: true");
     }
     if ((pooled || method == Method.TREES) && canMask) {
-      text.append(
-          "privacy: {masked: true}  # secure aggregation: one site's count may be of a single row\n");
+      text.append(secureAggregation(job));
     } else if (pooled || method == Method.TREES) {
       policy.add("policy.unmasked-histograms: true");
       text.append(

@@ -8,6 +8,7 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.tls.SiteName;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,6 +23,11 @@ import java.util.stream.Stream;
 
 /** What real sites with the default policy would say to an analysis of their rows. */
 public final class AnalysisPreview {
+  /** A simulation leaves the committee out, and so would not notice that the job lacks one. */
+  public static final String NEEDS_MEMBERS =
+      "with more than %1$s real sites, secure aggregation needs privacy.members: the names of %2$s to %1$s sites that unmask each sum"
+          .formatted(PrivacyRules.MOST_MEMBERS, PrivacyRules.FEWEST_MEMBERS);
+
   private static final int MAX_NAMED = 20;
 
   private AnalysisPreview() {}
@@ -97,6 +103,11 @@ public final class AnalysisPreview {
     shares.forEach((site, rows) -> refusals.put(site.value(), refusals(job, data.table(), rows)));
     refusals.values().removeIf(List::isEmpty);
     describe(refusals, shares.size(), warnings);
+    if (job.masksUpdates()
+        && job.privacy().members() == null
+        && shares.size() > PrivacyRules.MOST_MEMBERS) {
+      warnings.accept(NEEDS_MEMBERS);
+    }
     return refusals;
   }
 
