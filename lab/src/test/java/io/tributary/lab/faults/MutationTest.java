@@ -105,11 +105,14 @@ class MutationTest {
   private static void assertChangeBreaks(
       Promise promise, Path scratch, String type, String pattern, String defect) throws Exception {
     String sound =
-        Files.readString(Path.of("../client/src/main/java/io/tributary/client", type + ".java"));
+        Files.readString(
+            Path.of("../client/src/main/java/io/tributary/client/internal", type + ".java"));
     assertThat(sound).containsPattern(pattern);
-    Path classes = Files.createTempDirectory(scratch, type);
+    Path classes = Files.createTempDirectory(scratch, "changed");
     Path source =
-        Files.writeString(classes.resolve(type + ".java"), sound.replaceFirst(pattern, defect));
+        Files.writeString(
+            classes.resolve(Path.of(type + ".java").getFileName()),
+            sound.replaceFirst(pattern, defect));
     String path = System.getProperty("java.class.path");
     assertThat(
             ToolProvider.getSystemJavaCompiler()
@@ -145,19 +148,24 @@ class MutationTest {
   @Test
   @Tag("slow")
   void defectsOfMaskedSumsAreFound(@TempDir Path scratch) throws Exception {
-    assertChangeBreaks(Promise.ONE_SET, scratch, "SiteMasks", ">= next.round", "> next.round");
+    assertChangeBreaks(
+        Promise.ONE_SET, scratch, "privacy/SiteMasks", ">= next.round", "> next.round");
     assertChangeBreaks(
         Promise.SET_IS_DURABLE,
         scratch,
-        "MaskFile",
+        "privacy/MaskFile",
         "(entry.bytes\\(\\), end\\);)\\s*file.force\\(true\\);",
         "$1");
     assertChangeBreaks(
-        Promise.SET_IS_AGREED, scratch, "SiteMasks", "signed >= members.threshold\\(\\)", "true");
+        Promise.SET_IS_AGREED,
+        scratch,
+        "privacy/SiteMasks",
+        "signed >= members.threshold\\(\\)",
+        "true");
     assertChangeBreaks(
         Promise.NOTHING_PLAIN,
         scratch,
-        "ClientTraining",
+        "task/ClientTraining",
         "masks == null && \\(storage.isSimulated\\(\\) \\|\\| !job.masksUpdates\\(\\)\\)",
         "true");
   }
