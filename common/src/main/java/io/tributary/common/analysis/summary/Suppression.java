@@ -41,7 +41,7 @@ final class Suppression {
         .toList();
   }
 
-  /** Of very few values the zeros are withheld too: they would tell which level the few have. */
+  /** If a column has very few values, its zeros are withheld too: they would show the level. */
   private static BitSet levels(long[] counts, int least) {
     return SmallCells.withheld(
         counts, least, Verdict.isSmall(LongStream.of(counts).sum(), least) ? 0 : counts.length);
