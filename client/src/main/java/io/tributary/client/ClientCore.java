@@ -537,6 +537,7 @@ public final class ClientCore {
     @Override
     public List<String> capabilities() {
       return Caller.KNOWN.stream()
+          .filter(each -> !each.equals(Caller.ANSWERS))
           .filter(each -> consent.isAsked() || !each.equals(Caller.CONSENT))
           .toList();
     }

@@ -1,6 +1,8 @@
 package io.tributary.coordinator;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.List;
+import java.util.Map;
 
 /**
  * One submitted job in a list: {@code GET /v1/jobs}. Component names are the JSON's keys and part
@@ -18,6 +20,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param modelDirectory where it is; absent if there is none
  * @param submittedAt in ISO 8601, by the coordinator's clock
  * @param roundsAtMost true if {@code rounds} is only an upper bound, as of an analysis; else absent
+ * @param submittedBy who submitted it; absent if that is not known
+ * @param sites the sites that have accepted it; once it has ended, those that took part
+ * @param missingSites its other sites, each with the reason; absent if there are none
+ * @param waitsForSites true if it has stepped aside until its sites are back, or has ended for lack
+ *     of them and can be resumed; else absent
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobView(
@@ -30,7 +37,39 @@ public record JobView(
     String modelDigest,
     String modelDirectory,
     String submittedAt,
-    Boolean roundsAtMost) {
+    Boolean roundsAtMost,
+    String submittedBy,
+    List<String> sites,
+    Map<String, String> missingSites,
+    Boolean waitsForSites) {
+  /** A view that says nothing of people and sites. */
+  public JobView(
+      String job,
+      String runId,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      String modelDigest,
+      String modelDirectory,
+      String submittedAt,
+      Boolean roundsAtMost) {
+    this(
+        job,
+        runId,
+        state,
+        reason,
+        round,
+        rounds,
+        modelDigest,
+        modelDirectory,
+        submittedAt,
+        roundsAtMost,
+        null,
+        null,
+        null,
+        null);
+  }
 
   /** Of a job whose number of rounds is known. */
   public JobView(

@@ -60,6 +60,10 @@ import java.util.regex.Pattern;
  * @param evaluate when and where models are judged; default: after every round, at the sites
  * @param algorithm what sites and coordinator do beyond FedAvg; default: nothing
  * @param analysis an exact analysis in place of training; rounds and model then follow from it
+ * @param dataset the data set that each site uses; default: the site's {@code data}
+ * @param sites the only sites that are asked; default: all
+ * @param purpose what the job is for, in words for the sites' stewards
+ * @param reference what permits it, such as an ethics vote
  */
 @ReadAs(TaskJobs.Reading.class)
 public record JobSpec(
@@ -79,7 +83,11 @@ public record JobSpec(
     PrivacyRules privacy,
     EvaluationRules evaluate,
     AlgorithmRules algorithm,
-    AnalysisRules analysis) {
+    AnalysisRules analysis,
+    String dataset,
+    List<String> sites,
+    String purpose,
+    String reference) {
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
@@ -113,6 +121,49 @@ public record JobSpec(
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
+  }
+
+  /** A job for the default data set of all sites. */
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Objective objective,
+      ModelSpec model,
+      DataRules data,
+      LocalTraining local,
+      RoundRules round,
+      UpdateRules update,
+      AggregationRules aggregation,
+      ServerRules server,
+      Keep keep,
+      Integer stopAfter,
+      PrivacyRules privacy,
+      EvaluationRules evaluate,
+      AlgorithmRules algorithm,
+      AnalysisRules analysis) {
+    this(
+        name,
+        seed,
+        rounds,
+        objective,
+        model,
+        data,
+        local,
+        round,
+        update,
+        aggregation,
+        server,
+        keep,
+        stopAfter,
+        privacy,
+        evaluate,
+        algorithm,
+        analysis,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** A job without an analysis. */
@@ -179,6 +230,14 @@ public record JobSpec(
               + " but must have 1 to 63 of a-z 0-9 . _ - and start with a letter or digit");
     }
     seed = seed == null ? 0L : seed;
+    StudyKeys.checkDataset(dataset);
+    purpose = StudyKeys.text("purpose", purpose);
+    reference = StudyKeys.text("reference", reference);
+    if (sites != null) {
+      sites = StudyKeys.siteNames(sites);
+      round = round == null ? RoundRules.builder().cohort(sites.size()).build() : round;
+      StudyKeys.checkSites(sites, round, analysis, privacy);
+    }
     if (analysis != null || objective == Objective.ANALYSIS) {
       AnalysisJob derived = new AnalysisJob(analysis, round, privacy, seed, model);
       rounds = derived.rounds(rounds, model);
@@ -400,7 +459,11 @@ public record JobSpec(
         privacy,
         evaluate,
         algorithm,
-        analysis);
+        analysis,
+        dataset,
+        sites,
+        purpose,
+        reference);
   }
 
   /** The same job with other local training. */
@@ -421,6 +484,16 @@ public record JobSpec(
   /** The same job with another server optimizer. */
   public JobSpec withServer(ServerRules other) {
     return Kinds.with(this, "server", other);
+  }
+
+  /**
+   * The only sites that are asked, by {@code sites} or {@code analysis.sites}; empty if all are.
+   */
+  public List<String> namedSites() {
+    if (sites != null) {
+      return sites;
+    }
+    return analysis == null || analysis.sites() == null ? List.of() : analysis.sites();
   }
 
   /** The model, all sizes, parts and columns resolved. */
@@ -699,6 +772,10 @@ public record JobSpec(
     private EvaluationRules evaluate;
     private AlgorithmRules algorithm;
     private AnalysisRules analysis;
+    private String dataset;
+    private List<String> sites;
+    private String purpose;
+    private String reference;
 
     private Builder() {}
 
@@ -787,6 +864,26 @@ public record JobSpec(
       return this;
     }
 
+    public Builder dataset(String dataset) {
+      this.dataset = dataset;
+      return this;
+    }
+
+    public Builder sites(List<String> sites) {
+      this.sites = sites;
+      return this;
+    }
+
+    public Builder purpose(String purpose) {
+      this.purpose = purpose;
+      return this;
+    }
+
+    public Builder reference(String reference) {
+      this.reference = reference;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public JobSpec build() {
       return new JobSpec(
@@ -806,7 +903,11 @@ public record JobSpec(
           privacy,
           evaluate,
           algorithm,
-          analysis);
+          analysis,
+          dataset,
+          sites,
+          purpose,
+          reference);
     }
   }
 }

@@ -66,6 +66,12 @@ public record Caller(
   /** The same for an analysis in format 2. */
   public static final String ANALYSES_2 = "analyses/2";
 
+  /**
+   * The same for a job that states {@code dataset}, {@code sites}, {@code purpose} or {@code
+   * reference}.
+   */
+  public static final String STUDIES = "studies/1";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
       List.of(
@@ -80,13 +86,20 @@ public record Caller(
           PEFT,
           QUANTIZED_BASES,
           TRAINER_SETTINGS,
-          TASK_JOBS);
+          TASK_JOBS,
+          STUDIES);
 
   /** The site takes a {@code JobNews}. */
   public static final String JOB_NEWS = "job-news/1";
 
   /** The site gets no task of a job before its {@code Consent}. */
   public static final String CONSENT = "consent/1";
+
+  /**
+   * The site answers every job with a {@code Consent} that covers its data too, and takes a {@code
+   * CatalogueRequest}.
+   */
+  public static final String ANSWERS = "answers/1";
 
   /** The site takes a {@code PrivateReleases}. */
   public static final String PRIVATE_RELEASES = "private-releases/1";
@@ -108,7 +121,9 @@ public record Caller(
           TASK_JOBS,
           JOB_NEWS,
           CONSENT,
-          PRIVATE_RELEASES);
+          PRIVATE_RELEASES,
+          STUDIES,
+          ANSWERS);
 
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;

@@ -397,7 +397,9 @@ final class ActiveJobs {
     Optional<String> lacking =
         sites.names().contains(site) ? version(site).objection(row.spec()) : Optional.empty();
     boolean asks =
-        row.state() == JobState.RUNNING && lacking.isEmpty() && can.contains(Caller.CONSENT);
+        row.state() == JobState.RUNNING
+            && lacking.isEmpty()
+            && (can.contains(Caller.CONSENT) || can.contains(Caller.ANSWERS));
     find(row.runId())
         .ifPresent(
             job -> {

@@ -13,12 +13,14 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.CatalogueRequest;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.coordinator.SiteView;
+import io.tributary.coordinator.internal.sites.Catalogues;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.ReadingBudget;
 import io.tributary.coordinator.internal.sites.SiteVersion;
@@ -85,6 +87,7 @@ public final class Sites {
   private final Ledger ledger;
   private final ReleaseReminders reminders;
   private final ReadingBudget reading = new ReadingBudget();
+  private final Catalogues catalogues = new Catalogues();
 
   public Sites(
       Executor owner,
@@ -103,6 +106,10 @@ public final class Sites {
     this.ejected = ejected;
     this.ledger = ledger;
     this.reminders = new ReleaseReminders(ledger);
+  }
+
+  public Catalogues catalogues() {
+    return catalogues;
   }
 
   // ---- who may come in ----
@@ -186,6 +193,7 @@ public final class Sites {
   private void expel(SiteName site) {
     giveUpTasks(site);
     connected.expel(site);
+    catalogues.remove(site);
     jobs.capable(site, List.of()); // no job waits for its steward any more
     jobs.disconnected(site);
   }
@@ -364,6 +372,14 @@ public final class Sites {
       if (jobs.count() == 0) { // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
       }
+      catalogues.remove(site);
+      if (capabilities.contains(Caller.ANSWERS)) {
+        connected.send(
+            site,
+            Envelope.newBuilder()
+                .setCatalogueRequest(CatalogueRequest.getDefaultInstance())
+                .build());
+      }
       jobs.capable(site, capabilities);
       boolean trusted = violations.getOrDefault(site, 0) < MAX_VIOLATIONS;
       if (trusted) {
@@ -418,6 +434,8 @@ public final class Sites {
         jobs.baseAsked(site, message.getBaseRequest());
       } else if (message.hasConsent()) {
         jobs.answered(site, message.getConsent());
+      } else if (message.hasCatalogue()) {
+        catalogues.put(site, message.getCatalogue());
       } else if (message.hasCheckAnswer()) {
         checked(site, message.getCheckAnswer());
       } else if (message.hasModelRequest()) {

@@ -29,6 +29,7 @@ public record SiteVersion(List<String> capabilities) {
         isFirstRelease()
             ? TaskJobs.unknownToOldSite(job)
             : Stream.of(
+                    statesStudy(job) ? Caller.STUDIES : null,
                     job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
                     job.masksUpdates() ? Caller.MASKED_SUMS : null,
                     job.analysis() != null ? Caller.ANALYSES : null,
@@ -54,7 +55,15 @@ public record SiteVersion(List<String> capabilities) {
         what ->
             "its client lacks "
                 + what.replace(Caller.BASE_MODELS, "model.from")
+                    .replace(Caller.STUDIES, "the job keys dataset, sites, purpose and reference")
                 + ": this site must upgrade Tributary");
+  }
+
+  private static boolean statesStudy(JobSpec job) {
+    return job.dataset() != null
+        || job.sites() != null
+        || job.purpose() != null
+        || job.reference() != null;
   }
 
   private static boolean needsPeft(ModelSpec model) {
