@@ -16,8 +16,27 @@ import java.util.Optional;
 public final class Approvals {
   private final ApprovalFiles files;
 
-  /** One job for people; its state is waits, approved or refused. */
-  public record Entry(String name, String digest, String state, String by, String reason) {}
+  /**
+   * One job for people; its state is waits, approved or refused.
+   *
+   * @param by who decided
+   * @param submittedBy who asks, on the coordinator's word; null if it has not said
+   * @param purpose null if the job states none, as its reference
+   */
+  public record Entry(
+      String name,
+      String digest,
+      String state,
+      String by,
+      String reason,
+      String submittedBy,
+      String purpose,
+      String reference) {
+    /** A job of which nobody has said who asks, or why. */
+    public Entry(String name, String digest, String state, String by, String reason) {
+      this(name, digest, state, by, reason, null, null, null);
+    }
+  }
 
   private Approvals(ApprovalFiles files) {
     this.files = files;

@@ -473,9 +473,15 @@ public record UpdateExplanation(
 
   /** The explanation for people; several lines, the last one ended. */
   public String text() {
+    return details()
+        + "\nDigests, for policy.jobs and policy.models:\n  digest of the job    %s\n  digest of its model  %s\n"
+            .formatted(jobDigest, modelDigest);
+  }
+
+  private String details() {
     StringBuilder out = new StringBuilder();
     line(out, "What leaves site %s for job %s", site, job);
-    line(out, "  digest of the job    %s\n  digest of its model  %s", jobDigest, modelDigest);
+
     if (statistics != null) {
       return out
           + "\nThese numbers, with the sums and squares behind them. They have no noise and no secure aggregation:\nepsilon does not cover them. Once sent, each column's answer is repeated, even if the table changes.\n\n"

@@ -23,6 +23,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.ConfigReader;
@@ -181,14 +182,20 @@ final class ClientCommand extends Noun {
       if (approvals != null) {
         approvals.shown(spec, digest);
       }
+      String submittedBy = approvals == null ? null : approvals.find(digest).submittedBy();
       output.printCanonical(
           explanation,
           out -> {
+            out.println(ReviewOpening.text(spec, submittedBy, explanation));
+            if (approvals != null) {
+              out.printf(
+                  "The job itself:%n%s%n", OneLine.ofEach(ConfigReader.toYaml(spec)).indent(2));
+            }
             out.print(explanation.text());
             if (approvals != null) {
               out.printf(
-                  "%nThe job itself:%n%s%nTo decide:%n  tributary client approve %s --config %s%n  tributary client refuse %2$s --config %3$s --reason TEXT%n",
-                  OneLine.ofEach(ConfigReader.toYaml(spec)).indent(2), digest, config);
+                  "%nTo decide:%n  tributary client approve %s --config %s%n  tributary client refuse %1$s --config %2$s --reason TEXT%n",
+                  digest, config);
             }
           });
       return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
@@ -208,15 +215,19 @@ final class ClientCommand extends Noun {
           out -> {
             String row = "%-24s %-12.12s %-9s %s%n";
             out.printf(row, "job", "digest", "state", "by");
-            jobs.forEach(
-                job ->
-                    out.printf(
-                        row,
-                        job.name(),
-                        job.digest(),
-                        job.state(),
-                        Objects.toString(job.by(), "")
-                            + (job.reason() == null ? "" : ": " + job.reason())));
+            for (Approvals.Entry job : jobs) {
+              out.printf(
+                  row,
+                  job.name(),
+                  job.digest(),
+                  job.state(),
+                  Objects.toString(job.by(), "")
+                      + (job.reason() == null ? "" : ": " + job.reason()));
+              out.printf(
+                  "  submitted by: %s; purpose: %s%n",
+                  Objects.toString(job.submittedBy(), "not known"),
+                  OneLine.of(Objects.toString(job.purpose(), "not stated")));
+            }
           });
     }
   }

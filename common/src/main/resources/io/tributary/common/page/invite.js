@@ -53,11 +53,13 @@ async function mayReplace(site) {
  * @param {{line: string, expiry: string, local: boolean}} invitation
  */
 function message(site, {line, expiry, local}) {
-  const text = el('textarea', {id: 'invitation', class: 'code', rows: 14, readonly: true},
+  const text = el('textarea', {id: 'invitation', class: 'code', rows: 17, readonly: true},
     `Please join our study as the site ${site}. Install Tributary on the machine that has your data, `
     + `and run this with your file or folder in place of DATA:\n\ntributary client join "${line}" --data DATA\n\n`
     + 'For a table of labelled texts, add --text COLUMN --label COLUMN. '
-    + `It works once, until ${new Date(expiry).toUTCString()}.`);
+    + `It works once, until ${new Date(expiry).toUTCString()}.\n\n`
+    + 'Your site approves every job unless it asks for a steward. '
+    + 'To have a person at your site approve each job first, add --steward.');
   const copied = el('span', {role: 'status'});
 
   async function copy() {

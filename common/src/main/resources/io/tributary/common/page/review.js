@@ -6,6 +6,8 @@ import {button, el, say} from './dom.js';
  * As JobReviews.java sends it.
  * @typedef {object} Review
  * @property {{name: string, digest: string, state: string, by: ?string, reason: ?string}} job
+ * @property {Record<string, string>} request
+ * @property {string[]} leaves
  * @property {string} yaml
  * @property {Record<string, {text: string, look: string}>} summary
  * @property {?string} explanation
@@ -36,16 +38,30 @@ export async function review(digest) {
 }
 
 /** @param {Review} read */
-function findings({job, yaml, summary, explanation, objection}) {
+function findings({job, request, leaves, yaml, summary, explanation, objection}) {
   const state = job.state + (job.by ? ' by ' + job.by : '') + (job.reason ? ': ' + job.reason : '');
-  const facts = {state: {text: state, look: 'plain'}, ...summary, digest: {text: job.digest, look: 'code'}};
+  const {warning, 'secure aggregation': aggregation, 'differential privacy at this site': noise} = summary;
   return [
+    el('dl', {class: 'request'}, ...Object.entries(request).map(([name, text]) => fact(name, {text, look: 'plain'}))),
     el('p', {class: 'bad'}, objection ? 'This site cannot take the job: ' + objection.replace(/^this site would refuse the job: /, '') : ''),
-    el('dl', {}, ...Object.entries(facts).map(([name, {text, look}]) =>
-      el('div', {}, el('dt', {}, name), el('dd', {class: look.toLowerCase()}, text)))),
-    ...(explanation ? [passage('What would leave', explanation, true)] : []),
+    el('p', {class: 'warn'}, warning ? 'Warning: ' + warning.text : ''),
+    ...(explanation ? [
+      el('h3', {}, 'What leaves this site if you approve'),
+      el('ul', {}, ...leaves.map(sentence => el('li', {}, sentence))),
+      el('dl', {}, fact('secure aggregation', aggregation), fact('differential privacy at this site', noise)),
+      passage('What would leave, in detail', explanation, false),
+    ] : []),
     passage('The job itself', yaml, !explanation),
+    el('dl', {}, fact('state', {text: state, look: 'plain'}), fact('digest', {text: job.digest, look: 'code'})),
   ];
+}
+
+/**
+ * @param {string} name
+ * @param {{text: string, look: string}} value
+ */
+function fact(name, {text, look}) {
+  return el('div', {}, el('dt', {}, name), el('dd', {class: look.toLowerCase()}, text));
 }
 
 /**

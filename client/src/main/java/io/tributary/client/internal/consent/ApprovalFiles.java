@@ -11,10 +11,12 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * jobs/DIGEST.json      the job, byte for byte
+ * jobs/DIGEST.submitter who submitted it, on the coordinator's word
  * jobs/DIGEST.read      `client explain` or the page has shown it
  * jobs/DIGEST.decision  who approved or refused it; one that cannot be read approves nothing
  * </pre>
@@ -32,6 +35,12 @@ import org.jspecify.annotations.Nullable;
 public final class ApprovalFiles {
   private static final int MAX_UNREAD = 64;
   private static final int SHORT_DIGITS = 12;
+
+  /** With these bounds an event's message has room for the command at its end. */
+  private static final int MAX_SUBMITTER_LENGTH = 100;
+
+  private static final int MAX_PURPOSE_IN_EVENT = 120;
+  private static final int MAX_REFERENCE_IN_EVENT = 45;
 
   private final Path directory;
   private final Audit audit;
@@ -60,27 +69,85 @@ public final class ApprovalFiles {
     }
   }
 
-  /** Lays a job before the steward, and calls him, once. */
   void ask(JobSpec job, String digest, byte[] json) throws IOException {
-    if (job(digest).isEmpty()) {
+    ask(job, digest, json, "");
+  }
+
+  /**
+   * Lays a job before the steward, and calls him, once.
+   *
+   * @param submittedBy the coordinator's text; empty if it has not said, which keeps an earlier one
+   */
+  void ask(JobSpec job, String digest, byte[] json, String submittedBy) throws IOException {
+    if (job(digest).isPresent()) {
+      keepSubmitter(digest, submittedBy);
+    } else {
       DurableFiles.createOwnerOnlyDirectories(directory);
       if (SiteHome.count(directory, "*.json") - SiteHome.count(directory, "*.read") >= MAX_UNREAD) {
         throw new IOException(
             MAX_UNREAD + " jobs in " + directory + " are unread: read or delete some");
       }
+      keepSubmitter(digest, submittedBy);
       DurableFiles.writeOwnerOnly(directory.resolve(digest + ".json"), json);
       audit.event(
           "waits",
           job.name(),
-          "Job %s waits for this site's steward. Read it: tributary client explain %s --config FILE"
-              .formatted(job.name(), digest.substring(0, SHORT_DIGITS)));
+          "Job %s waits for this site's steward. Submitted by: %s. Purpose: %s. Reference: %s. Read it: tributary client explain %s --config FILE"
+              .formatted(
+                  job.name(),
+                  Objects.toString(submitter(digest), "not known"),
+                  OneLine.of(Objects.toString(job.purpose(), "not stated"), MAX_PURPOSE_IN_EVENT),
+                  OneLine.of(
+                      Objects.toString(job.reference(), "not stated"), MAX_REFERENCE_IN_EVENT),
+                  digest.substring(0, SHORT_DIGITS)));
     }
+  }
+
+  private void keepSubmitter(String digest, String submittedBy) throws IOException {
+    String name = OneLine.of(submittedBy.strip(), MAX_SUBMITTER_LENGTH);
+    String before = submitter(digest);
+    if (name.isEmpty() || name.equals(before)) {
+      return;
+    }
+    if (before != null) {
+      // The digest does not cover the name, and nobody should approve under one that was not shown.
+      Files.deleteIfExists(directory.resolve(digest + ".read"));
+    }
+    DurableFiles.writeOwnerOnly(
+        directory.resolve(digest + ".submitter"), name.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private @Nullable String submitter(String digest) {
+    try {
+      return OneLine.of(
+          new String(read(digest + ".submitter"), StandardCharsets.UTF_8), MAX_SUBMITTER_LENGTH);
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /**
+   * The site leaves its federation. Approvals were given to that one, so only the refusals stay;
+   * the audit has the rest.
+   */
+  public void forgetAllButRefusals() throws IOException {
+    if (Files.notExists(directory)) {
+      return;
+    }
+    for (Path file : SiteHome.newestFirst(directory, "*.{json,submitter,read,decision}")) {
+      String digest = file.getFileName().toString().replaceFirst("\\.[a-z]+$", "");
+      if (decision(digest).map(Decision::approved).orElse(true)) {
+        Files.delete(file);
+      }
+    }
+    DurableFiles.syncDirectory(directory);
   }
 
   /** A job has ended that nobody may have read. */
   void forgetUnread(String digest) throws IOException {
     if (Files.notExists(directory.resolve(digest + ".read")) && decision(digest).isEmpty()) {
       Files.deleteIfExists(directory.resolve(digest + ".json"));
+      Files.deleteIfExists(directory.resolve(digest + ".submitter"));
     }
   }
 
@@ -114,25 +181,25 @@ public final class ApprovalFiles {
               ? List.<Path>of()
               : SiteHome.newestFirst(directory, "*.json")) {
         String digest = file.getFileName().toString().replace(".json", "");
-        job(digest)
-            .ifPresent(
-                job ->
-                    all.add(
-                        decision(digest)
-                            .map(
-                                made ->
-                                    new Entry(
-                                        job.name(),
-                                        digest,
-                                        made.approved() ? "approved" : "refused",
-                                        made.by(),
-                                        made.reason()))
-                            .orElse(new Entry(job.name(), digest, "waits", null, null))));
+        job(digest).ifPresent(job -> all.add(entry(job, digest)));
       }
       return all;
     } catch (IOException e) {
       throw unusable(e);
     }
+  }
+
+  private Entry entry(JobSpec job, String digest) {
+    Optional<Decision> made = decision(digest);
+    return new Entry(
+        job.name(),
+        digest,
+        made.map(it -> it.approved() ? "approved" : "refused").orElse("waits"),
+        made.map(Decision::by).orElse(null),
+        made.map(Decision::reason).orElse(null),
+        submitter(digest),
+        job.purpose(),
+        job.reference());
   }
 
   /** The one job of that name, or whose digest begins so. */
@@ -176,7 +243,22 @@ public final class ApprovalFiles {
               .formatted(job.name(), job.digest().substring(0, SHORT_DIGITS)));
     }
     // Work begins only after the line "approved", and has stopped before the line "refused".
-    Object[] facts = {"name", job.name(), "job", job.digest(), "reason", reason};
+    Object[] facts = {
+      "name",
+      job.name(),
+      "job",
+      job.digest(),
+      "reason",
+      reason,
+      "submitted-by",
+      job.submittedBy(),
+      "purpose",
+      job.purpose(),
+      "reference",
+      job.reference(),
+      "dataset",
+      job(job.digest()).map(JobSpec::dataset).orElse(null)
+    };
     if (approved) {
       audit.require(who, "approved", facts);
     }

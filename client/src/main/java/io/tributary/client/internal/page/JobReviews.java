@@ -2,9 +2,9 @@ package io.tributary.client.internal.page;
 
 import io.tributary.client.Approvals;
 import io.tributary.client.UpdateExplanation;
-import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.access.Role;
 import io.tributary.common.config.ConfigReader;
@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
  */
 final class JobReviews {
   private static final int DECIDED_SHOWN = 20;
+  private static final int PURPOSE_SHOWN = 120;
 
   private final ApprovalFiles approvals;
   private final Function<JobSpec, UpdateExplanation> explain;
@@ -42,6 +44,8 @@ final class JobReviews {
   /**
    * What a steward decides on.
    *
+   * @param request who asks, why, and for which data, by heading
+   * @param leaves what leaves the site, in sentences
    * @param summary the main facts, by their names
    * @param explanation as {@code client explain} prints it; null if there is none, and then no
    *     approval
@@ -49,6 +53,8 @@ final class JobReviews {
    */
   record Review(
       Approvals.Entry job,
+      Map<String, String> request,
+      List<String> leaves,
       String yaml,
       Map<String, Cell> summary,
       String explanation,
@@ -74,7 +80,7 @@ final class JobReviews {
             .collect(Collectors.partitioningBy(job -> job.state().equals("waits")));
     return new Sheet.Table(
         "Jobs before the steward",
-        List.of("job", "state", "review", "by", "digest"),
+        List.of("job", "who asks", "purpose", "state", "review", "by", "digest"),
         Stream.concat(
                 waits.get(true).stream().map(job -> row(job, Look.WARN)),
                 waits.get(false).stream().limit(DECIDED_SHOWN).map(job -> row(job, Look.PLAIN)))
@@ -84,6 +90,8 @@ final class JobReviews {
   private static List<Object> row(Approvals.Entry job, Look look) {
     return Sheet.row(
         job.name(),
+        Objects.toString(job.submittedBy(), "not known"),
+        OneLine.of(Objects.toString(job.purpose(), "not stated"), PURPOSE_SHOWN),
         Cell.of(job.state(), look),
         Cell.of(job.digest(), Look.REVIEW),
         job.by(),
@@ -94,6 +102,7 @@ final class JobReviews {
     Approvals.Entry entry = entry(call.name());
     JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
     String yaml = OneLine.ofEach(ConfigReader.toYaml(job));
+    Map<String, String> request = ReviewOpening.request(job, entry.submittedBy());
     if (!reading.tryAcquire()) {
       return Answer.error(429, "the site is reading its data for another review: ask again");
     }
@@ -101,7 +110,9 @@ final class JobReviews {
     try {
       leaving = explain.apply(job);
     } catch (TaskRefusedException | UserErrorException e) {
-      return Answer.of(200, new Review(entry, yaml, Map.of(), null, OneLine.of(e.getMessage())));
+      return Answer.of(
+          200,
+          new Review(entry, request, List.of(), yaml, Map.of(), null, OneLine.of(e.getMessage())));
     } finally {
       reading.release();
     }
@@ -109,22 +120,20 @@ final class JobReviews {
     return Answer.of(
         200,
         new Review(
-            entry, yaml, summary(job, leaving), OneLine.ofEach(leaving.text()), leaving.refusal()));
+            entry,
+            request,
+            ReviewOpening.leaves(job, leaving),
+            yaml,
+            summary(job, leaving),
+            OneLine.ofEach(leaving.text()),
+            leaving.refusal()));
   }
 
   private static Map<String, Cell> summary(JobSpec job, UpdateExplanation leaving) {
     List<String> columns = PolicyChecks.columnsOf(job).toList();
     return Sheet.facts(
         "warning",
-        leaving.analysis() == null
-            ? null
-            : leaving.analysis().caveats().stream()
-                .filter(caveat -> caveat.startsWith(AnalysisHistory.WARNING))
-                .map(
-                    caveat ->
-                        Cell.of(caveat.substring(AnalysisHistory.WARNING.length()), Look.WARN))
-                .findFirst()
-                .orElse(null),
+        ReviewOpening.warning(leaving).map(text -> Cell.of(text, Look.WARN)).orElse(null),
         "columns that it reads",
         columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
         "what leaves",

@@ -1,0 +1,175 @@
+package io.tributary.client.internal.consent;
+
+import io.tributary.client.PrivacyAccount;
+import io.tributary.client.UpdateExplanation;
+import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.Sheet;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a steward reads first, on the page and in {@code client explain}: who asks, why, and what
+ * leaves.
+ */
+public final class ReviewOpening {
+  private ReviewOpening() {}
+
+  /** Who asks for what, by heading. The texts come from outside, so each is kept to one line. */
+  public static Map<String, String> request(JobSpec job, @Nullable String submittedBy) {
+    Map<String, String> facts = new LinkedHashMap<>();
+    facts.put(
+        "Who asks",
+        submittedBy == null
+            ? "Not known: no coordinator has said who submitted this job."
+            : submittedBy + ", according to the coordinator");
+    facts.put("Purpose", Objects.toString(job.purpose(), "The job states no purpose."));
+    facts.put(
+        "Reference",
+        Objects.toString(job.reference(), "The job states no reference, such as an ethics vote."));
+    facts.put(
+        "Data set",
+        Objects.toString(
+            job.dataset(),
+            job.model().external() == null
+                ? "This site's default data set."
+                : "The data that this site gives its own trainer."));
+    facts.put(
+        "Sites asked",
+        job.namedSites().isEmpty()
+            ? "Any site of the federation."
+            : String.join(", ", job.namedSites()));
+    facts.replaceAll((heading, text) -> OneLine.of(text, Integer.MAX_VALUE));
+    return facts;
+  }
+
+  /** What leaves the site if it takes the job, in sentences. */
+  public static List<String> leaves(JobSpec job, UpdateExplanation leaving) {
+    List<String> sentences = new ArrayList<>();
+    List<String> columns = PolicyChecks.columnsOf(job).toList();
+    if (!columns.isEmpty()) {
+      sentences.add(
+          "The job reads these columns: "
+              + OneLine.of(String.join(", ", columns), Integer.MAX_VALUE)
+              + ".");
+    }
+    if (job.analysis() != null) {
+      sentences.addAll(ofAnalysis(job));
+    } else if (job.asksStatistics()) {
+      sentences.add(
+          "Exact counts and sums of this site's data leave. The records themselves stay here.");
+      sentences.add(
+          "The coordinator sees this site's own numbers, without noise or secure aggregation.");
+    } else {
+      sentences.addAll(
+          job.rounds() == 0
+              ? List.of("The job only evaluates a model, so no model update leaves.")
+              : ofUpdates(job, leaving));
+      sentences.add(ofEvaluations(job, leaving));
+      if (job.protectsRecords()) {
+        sentences.add(
+            "This site adds noise, which limits what the job reveals of any one record (differential privacy, epsilon %s, delta %s). The number of records is not protected."
+                .formatted(
+                    Sheet.number(job.privacy().epsilon()),
+                    PrivacyAccount.shown(job.privacy().delta())));
+      }
+      sentences.add(
+          job.model().external() == null
+              ? "The rows, texts and images themselves stay here."
+              : "A trainer installed at this site computes these numbers. Tributary sends no records, but cannot tell what that trainer puts into the numbers, or what else it does.");
+    }
+    return sentences;
+  }
+
+  private static List<String> ofAnalysis(JobSpec job) {
+    String seen =
+        !job.masksUpdates()
+            ? "The coordinator sees this site's own sums: there is no secure aggregation."
+            : job.analysis().showsSites()
+                ? "The job uses secure aggregation, but also asks for figures of each site, which that does not hide."
+                : "With secure aggregation, a coordinator that follows the protocol sees only the totals of %s sites."
+                    .formatted(job.round().quorum());
+    return List.of(
+        "Exact counts and sums for the analysis %s leave, in %s. The rows themselves stay here."
+            .formatted(job.analysis().method(), rounds(job)),
+        seen,
+        "The sums have no noise, so aimed or repeated questions can reveal a single row.",
+        "Every site of the job gets the result.");
+  }
+
+  private static List<String> ofUpdates(JobSpec job, UpdateExplanation leaving) {
+    List<String> sentences = new ArrayList<>();
+    sentences.add(
+        String.format(
+            Locale.ROOT,
+            "In %s, a model update of %,d bytes leaves. It says how training on this site's data has changed the model.",
+            rounds(job),
+            leaving.updateBytes()));
+    sentences.add(
+        job.masksUpdates()
+            ? "With secure aggregation, a coordinator that follows the protocol sees only the sum of at least %s sites' updates."
+                .formatted(job.round().quorum())
+            : "The coordinator sees this site's own update: there is no secure aggregation.");
+    if (!job.protectsRecords()) {
+      sentences.add(
+          "There is no differential privacy at this site, so updates and the model can reveal records that they were trained on.");
+    }
+    sentences.add(
+        "With each update, the coordinator sees this site's weight, which follows from its number of examples"
+            + (leaving.metrics().isEmpty()
+                ? "."
+                : ", and its " + String.join(", ", leaving.metrics()) + "."));
+    return sentences;
+  }
+
+  private static String ofEvaluations(JobSpec job, UpdateExplanation leaving) {
+    if (leaving.withheld().contains(PolicyChecks.LOSS)) {
+      return "No result of an evaluation leaves, because this site's policy withholds it.";
+    }
+    return "For each evaluation, the coordinator sees the size of this site's validation set and the loss on it"
+        + (job.protectsRecords()
+            ? ", the loss with noise."
+            : leaving.withheld().isEmpty()
+                ? ". Where the model has scores, it also sees counts or sums of labels and predictions."
+                : ".");
+  }
+
+  private static String rounds(JobSpec job) {
+    return job.rounds() == 1
+        ? "one round"
+        : String.format(Locale.ROOT, "each of up to %,d rounds", job.rounds());
+  }
+
+  /** Why this analysis would expose a few rows together with an earlier one, if it would. */
+  public static Optional<String> warning(UpdateExplanation leaving) {
+    return Stream.ofNullable(leaving.analysis())
+        .flatMap(analysis -> analysis.caveats().stream())
+        .filter(caveat -> caveat.startsWith(AnalysisHistory.WARNING))
+        .map(caveat -> caveat.substring(AnalysisHistory.WARNING.length()))
+        .findFirst();
+  }
+
+  /** All of it for a terminal. */
+  public static String text(JobSpec job, @Nullable String submittedBy, UpdateExplanation leaving) {
+    StringBuilder out = new StringBuilder();
+    request(job, submittedBy)
+        .forEach((heading, text) -> out.append("%-13s%s\n".formatted(heading + ":", text)));
+    out.append(
+        leaving.refusal() == null
+            ? "\nIf this site takes the job:\n"
+            : "\nNothing leaves, because " + OneLine.of(leaving.refusal()) + ". Otherwise:\n");
+    leaves(job, leaving).forEach(sentence -> out.append("  ").append(sentence).append('\n'));
+    warning(leaving)
+        .ifPresent(
+            warning -> out.append("  WARNING: ").append(OneLine.ofEach(warning)).append('\n'));
+    return out.toString();
+  }
+}
