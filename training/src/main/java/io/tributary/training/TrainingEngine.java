@@ -277,6 +277,19 @@ public final class TrainingEngine implements AutoCloseable {
     }
   }
 
+  /** Scores single texts with the model in use, until the engine's next task. */
+  public TextScorer scorer(float[] parameters) {
+    if (FrozenFeatures.serve(config)) {
+      return new TextScorer(config, frozen(), frozen().use(parameters));
+    }
+    return new TextScorer(
+        config,
+        config.base() != null
+            ? trainingEngine(1)
+            : evaluating.computeIfAbsent(1, size -> engines.open(config, size, false)),
+        parameters);
+  }
+
   private FrozenHead frozen() {
     if (frozen == null) {
       frozen = new FrozenHead(config, new FrozenFeatures(config, featureBytes));

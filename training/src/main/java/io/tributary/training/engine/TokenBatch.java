@@ -119,6 +119,24 @@ public final class TokenBatch {
     }
   }
 
+  /** Sets one sequence to the only sequence of another batch for the same model. */
+  public void setSequence(int sequence, TokenBatch one) {
+    int row = sequence * length;
+    System.arraycopy(one.inputs, 0, inputs, row, length);
+    System.arraycopy(one.present, 0, present, row, length);
+    System.arraycopy(one.types, 0, types, row, length);
+    if (hasSource()) {
+      System.arraycopy(one.sources, 0, sources, row, length);
+      System.arraycopy(one.sourcePresent, 0, sourcePresent, row, length);
+    }
+    int slots = Math.min(length, one.targets.length);
+    for (int from = 0; from < one.targets.length; from += slots) {
+      System.arraycopy(one.targets, from, targets, from * sequences + sequence * slots, slots);
+    }
+    values[sequence] = one.values[0];
+    setTagged(sequence, one.tags, one.continued[0]);
+  }
+
   /** Sets one input token, which is present from then on. */
   public void setInput(int sequence, int position, int token) {
     inputs[sequence * length + position] = token;

@@ -14,10 +14,12 @@ import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.scoring.ScoredExample;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 
@@ -265,11 +267,38 @@ public final class TableEngine implements AutoCloseable {
    * @param progress is told how many are done; may leave by exception
    */
   public Evaluation evaluate(ScaledRows rows, LongConsumer progress) {
+    Scores scores = new Scores(answer.length);
+    forward(rows, progress, scores::add);
+    return scores.evaluation();
+  }
+
+  /** The same for each row by itself. */
+  public List<ScoredExample> score(ScaledRows rows, LongConsumer progress) {
+    List<ScoredExample> scored = new ArrayList<>();
+    Feature unit = config.label().column();
+    forward(
+        rows,
+        progress,
+        (outputs, label) -> {
+          double loss = Scores.loss(outputs, label, answer);
+          scored.add(
+              classes != null
+                  ? ScoredExample.Choice.of(loss, label.intValue(), answer)
+                  : new ScoredExample.Value(
+                      loss,
+                      unit.centre() + unit.spread() * label,
+                      unit.centre() + unit.spread() * answer[0]));
+        });
+    return scored;
+  }
+
+  /** Gives the outputs of each row, with its label. */
+  private void forward(ScaledRows rows, LongConsumer progress, BiConsumer<float[], Float> each) {
     int size = (int) Math.max(1, Math.min(32, EVALUATED_VALUES / config.pictureValues()));
     TableNetwork network = shared("evaluation", size, null);
     float[][] batch = new float[size][labelAt + 1];
     float[][] outputs = null;
-    Scores scores = new Scores(answer.length);
+
     for (int r = 1; r <= rows.count(); r++) {
       int at = (r - 1) % size;
       if (at == 0) {
@@ -279,12 +308,11 @@ public final class TableEngine implements AutoCloseable {
         }
         outputs = network.forward(batch, n);
       }
-      scores.add(outputs[at], batch[at][labelAt]);
+      each.accept(outputs[at], batch[at][labelAt]);
       if (r % (config.image() == null ? REPORTED_ROWS : size) == 0 || r == rows.count()) {
         progress.accept(r);
       }
     }
-    return scores.evaluation();
   }
 
   /** The probability of each class for a row, or its one number in the label's unit. */

@@ -1,0 +1,59 @@
+package io.tributary.training.scoring;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * One model's score minus another's, on the same records.
+ *
+ * @param p of a two-sided paired permutation test
+ */
+public record Difference(Metric metric, Estimate estimate, double p) {
+  private static final double SIGNIFICANCE = 0.05;
+
+  /** How the first model does beside the second. */
+  public enum Verdict {
+    BETTER,
+    WORSE,
+    WITHIN_CHANCE;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+  }
+
+  /**
+   * The test must agree with the interval, which is too narrow where the models differ on few
+   * records.
+   */
+  public Verdict verdict() {
+    var interval = estimate.interval();
+    if (p >= SIGNIFICANCE || (interval != null && interval.lower() <= 0 && interval.upper() >= 0)) {
+      return Verdict.WITHIN_CHANCE;
+    }
+    return (estimate.value() < 0) == metric.lowerIsBetter() ? Verdict.BETTER : Verdict.WORSE;
+  }
+
+  public String pText() {
+    return p < 0.001 ? "<0.001" : String.format(Locale.ROOT, "%.3f", p);
+  }
+
+  /** The JSON of several, by their scores' names. */
+  public static Map<String, Object> fields(Collection<Difference> differences) {
+    Map<String, Object> all = new LinkedHashMap<>();
+    for (Difference each : differences) {
+      Map<String, Object> json = new LinkedHashMap<>();
+      json.put("value", each.estimate.value());
+      if (each.estimate.interval() != null) {
+        json.put("interval", each.estimate.interval());
+      }
+      json.put("p", each.p);
+      json.put("verdict", each.verdict().toString());
+      all.put(each.metric.key(), json);
+    }
+    return all;
+  }
+}

@@ -1,0 +1,111 @@
+package io.tributary.training.scoring;
+
+import io.tributary.common.scores.Interval;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.function.ToDoubleFunction;
+
+/** A score that follows from two sums over records: loss, accuracy, micro-F1 or RMSE. */
+final class RatioScore {
+  private static final int PERMUTATIONS = 4_999;
+
+  private final Metric metric;
+  private final double[] numerators;
+  private final double[] denominators;
+
+  RatioScore(Metric metric, List<List<ScoredExample>> records) {
+    this.metric = metric;
+    numerators = new double[records.size()];
+    denominators = new double[records.size()];
+    for (int record = 0; record < numerators.length; record++) {
+      for (ScoredExample example : records.get(record)) {
+        add(record, example);
+      }
+    }
+  }
+
+  private void add(int record, ScoredExample example) {
+    if (metric == Metric.F1 && example instanceof ScoredExample.Found found) {
+      for (ScoredExample.Count count : found.counts()) {
+        numerators[record] += 2.0 * count.both();
+        denominators[record] += (double) (count.expected() + count.predicted());
+      }
+      return;
+    }
+    denominators[record] += (double) example.targets();
+    if (metric == Metric.RMSE && example instanceof ScoredExample.Value value) {
+      numerators[record] += Math.pow(value.answer() - value.label(), 2);
+    } else {
+      numerators[record] +=
+          switch (metric) {
+            case LOSS -> example.loss();
+            case ACCURACY -> (double) example.right();
+            default ->
+                throw new IllegalArgumentException(
+                    metric + " is no ratio of sums for these records");
+          };
+    }
+  }
+
+  private double of(double numerator, double denominator) {
+    double ratio = denominator == 0 ? 0 : numerator / denominator;
+    return metric == Metric.RMSE ? Math.sqrt(ratio) : ratio;
+  }
+
+  /** The score if each record counts so often. */
+  double weighted(int[] weights) {
+    double numerator = 0;
+    double denominator = 0;
+    for (int record = 0; record < weights.length; record++) {
+      numerator += weights[record] * numerators[record];
+      denominator += weights[record] * denominators[record];
+    }
+    return of(numerator, denominator);
+  }
+
+  /** A share of independent answers gets Wilson's interval, which also holds near 0 and 1. */
+  Estimate estimate() {
+    if (metric == Metric.ACCURACY && Arrays.stream(denominators).allMatch(count -> count == 1)) {
+      double share = Arrays.stream(numerators).sum() / numerators.length;
+      return new Estimate(share, Interval.wilson(share, numerators.length));
+    }
+    return resampled(this::weighted);
+  }
+
+  private Estimate resampled(ToDoubleFunction<int[]> statistic) {
+    return Objects.requireNonNull(
+        Bootstrap.of(numerators.length, weights -> Map.of(metric, statistic.applyAsDouble(weights)))
+            .get(metric));
+  }
+
+  Difference minus(RatioScore other) {
+    Estimate estimate = resampled(weights -> weighted(weights) - other.weighted(weights));
+    SplittableRandom random = new SplittableRandom(1);
+    double observed = Math.abs(estimate.value()) * (1 - 1e-9); // a tie may differ by rounding
+    int asLarge = 1;
+    for (int i = 0; i < PERMUTATIONS; i++) {
+      asLarge += Math.abs(permuted(other, random)) >= observed ? 1 : 0;
+    }
+    return new Difference(metric, estimate, asLarge / (PERMUTATIONS + 1.0));
+  }
+
+  /**
+   * The difference after a coin has decided, for each record, whether the models swap their
+   * answers.
+   */
+  private double permuted(RatioScore other, SplittableRandom random) {
+    double[] above = new double[2];
+    double[] below = new double[2];
+    for (int record = 0; record < numerators.length; record++) {
+      int side = random.nextInt() & 1;
+      above[side] += numerators[record];
+      below[side] += denominators[record];
+      above[1 - side] += other.numerators[record];
+      below[1 - side] += other.denominators[record];
+    }
+    return of(above[0], below[0]) - of(above[1], below[1]);
+  }
+}

@@ -1,0 +1,73 @@
+package io.tributary.training.scoring;
+
+import io.tributary.common.scores.ClassCounts;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** What a model answered to one row, text or window, beside the right answer. */
+public sealed interface ScoredExample {
+  /** The sum over its predictions. */
+  double loss();
+
+  /** How many predictions it has. */
+  default long targets() {
+    return 1;
+  }
+
+  /** How many of them are right. */
+  long right();
+
+  /** The tokens that a language model predicted. */
+  record Tokens(double loss, long targets, long right) implements ScoredExample {}
+
+  /** A class. The probabilities are empty if there are too many classes for an AUC. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Choice(double loss, int label, int answer, double[] probabilities)
+      implements ScoredExample {
+    public static Choice of(double loss, int label, double[] probabilities) {
+      boolean ranked = ClassCounts.firstRanked(probabilities.length) < probabilities.length;
+      return new Choice(
+          loss,
+          label,
+          ClassCounts.mostProbable(probabilities),
+          ranked ? probabilities.clone() : new double[0]);
+    }
+
+    @Override
+    public long right() {
+      return label == answer ? 1 : 0;
+    }
+  }
+
+  /** A number. Label and answer are in the label's unit. */
+  record Value(double loss, double label, double answer) implements ScoredExample {
+    @Override
+    public long right() {
+      return 0;
+    }
+  }
+
+  /** The entities or the labels of one text, for each type that is expected or predicted in it. */
+  record Found(double loss, long targets, long right, List<Count> counts) implements ScoredExample {
+    /** Reads the counts of a {@link io.tributary.common.tags.MatchCounter}. */
+    public static Found of(double loss, long targets, List<Long> matches) {
+      return new Found(
+          loss,
+          targets,
+          matches.isEmpty() ? 0 : matches.get(matches.size() - 1),
+          IntStream.range(0, matches.size() / 3)
+              .mapToObj(
+                  type ->
+                      new Count(
+                          type,
+                          matches.get(3 * type),
+                          matches.get(3 * type + 1),
+                          matches.get(3 * type + 2)))
+              .filter(count -> count.expected() + count.predicted() > 0)
+              .toList());
+    }
+  }
+
+  /** How many of one type are expected, how many were predicted, and how many are both. */
+  record Count(int type, long expected, long predicted, long both) {}
+}

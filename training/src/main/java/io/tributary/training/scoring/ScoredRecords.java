@@ -1,0 +1,107 @@
+package io.tributary.training.scoring;
+
+import io.tributary.common.job.Objective;
+import io.tributary.common.scores.Interval;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * A model's answers, record by record. The examples of one record are resampled together, because
+ * the tokens of a text and the rows of a person are not independent.
+ */
+public record ScoredRecords(Objective objective, List<List<ScoredExample>> records) {
+  /** The records of one or more parts, in their order. */
+  public static ScoredRecords join(List<ScoredRecords> parts) {
+    return new ScoredRecords(
+        parts.get(0).objective, parts.stream().flatMap(part -> part.records.stream()).toList());
+  }
+
+  public Stream<ScoredExample> examples() {
+    return records.stream().flatMap(List::stream);
+  }
+
+  /** The same examples in at most so many records of neighbours. */
+  public ScoredRecords inPassages(int max) {
+    List<ScoredExample> all = examples().toList();
+    long count = Math.min(max, all.size());
+    return new ScoredRecords(
+        objective,
+        LongStream.range(0, count)
+            .mapToObj(
+                i ->
+                    all.subList(
+                        (int) (i * all.size() / count), (int) ((i + 1) * all.size() / count)))
+            .toList());
+  }
+
+  /** Whether every loss is a number. Without that there are no scores. */
+  public boolean isFinite() {
+    return examples().allMatch(example -> Double.isFinite(example.loss()));
+  }
+
+  /** One of {@link Metric#compared}. */
+  public Estimate score(Metric metric) {
+    return new RatioScore(metric, records).estimate();
+  }
+
+  /** Such a score, minus that of another model on the same records. */
+  public Difference minus(ScoredRecords other, Metric metric) {
+    if (other.records.size() != records.size()) {
+      throw new IllegalArgumentException("the models were scored on different records");
+    }
+    return new RatioScore(metric, records).minus(new RatioScore(metric, other.records));
+  }
+
+  /**
+   * All usual scores of the objective that these records define.
+   *
+   * @param types the number of classes, labels or entity types
+   * @param resampled called after each resample
+   */
+  public Map<Metric, Estimate> scores(int types, Runnable resampled) {
+    Map<Metric, Estimate> scores = new EnumMap<>(Metric.class);
+    Estimate loss = score(Metric.LOSS);
+    scores.put(Metric.LOSS, loss);
+    if (objective != Objective.REGRESSION) {
+      scores.put(Metric.ACCURACY, score(Metric.ACCURACY));
+    }
+    if (types > 0 || objective == Objective.REGRESSION) {
+      WeightedScores weighted = new WeightedScores(records, objective, types);
+      scores.putAll(
+          Bootstrap.of(
+              records.size(),
+              weights -> {
+                resampled.run();
+                return weighted.of(weights);
+              }));
+    } else {
+      Interval of = loss.interval();
+      if (Double.isFinite(Math.exp(of == null ? loss.value() : of.upper()))) {
+        scores.put(
+            Metric.PERPLEXITY,
+            new Estimate(
+                Math.exp(loss.value()),
+                of == null ? null : new Interval(Math.exp(of.lower()), Math.exp(of.upper()))));
+      }
+    }
+    return scores;
+  }
+
+  /** The counts of each of so many classes, labels or entity types. */
+  public List<TypeCounts> counts(int types) {
+    return new WeightedScores(records, objective, types)
+        .counts(records.stream().mapToInt(any -> 1).toArray());
+  }
+
+  /** A classifier's examples, with a row for each true class and a column for each answer. */
+  public int[][] confusionMatrix(int classes) {
+    int[][] matrix = new int[classes][classes];
+    examples()
+        .map(ScoredExample.Choice.class::cast)
+        .forEach(choice -> matrix[choice.label()][choice.answer()]++);
+    return matrix;
+  }
+}
