@@ -17,6 +17,7 @@ import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.coordinator.internal.backup.Successors;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -31,7 +32,9 @@ import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -51,6 +54,7 @@ public final class RestoreGuard {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreGuard.class);
   private static final int MAX_BYTES = 1 << 20;
 
+  private final Path home;
   private final Path evidenceFile;
   private final Path acceptedFile;
   private final Ledger ledger;
@@ -63,6 +67,7 @@ public final class RestoreGuard {
 
   RestoreGuard(Path home, Ledger ledger, StatementVerifier verifier, Audit audit)
       throws IOException {
+    this.home = home;
     this.evidenceFile = home.resolve("restore/evidence");
     this.acceptedFile = home.resolve("restore/accepted");
     this.ledger = ledger;
@@ -136,7 +141,7 @@ public final class RestoreGuard {
     return UserErrorException.refused(
         ("this home was restored from an older backup: %s holds %s of run %s, signed at %s, and the ledger lacks it."
                 + " The coordinator signs nothing more.\nPut the newest copy of the home back. If there is none, run"
-                + " `tributary coordinator accept-restore --config FILE`: see docs/how-to/backups.md")
+                + " `tributary coordinator accept-restore --config FILE --resubmit` and start again: the unfinished jobs then go on as new ones. See docs/how-to/backups.md")
             .formatted(holder, lost.what(), lost.run(), lost.signedAt()));
   }
 
@@ -216,6 +221,21 @@ public final class RestoreGuard {
    * @throws UserErrorException if no restore was noticed
    */
   public static List<String> accept(CoordinatorConfig config, Clock clock) {
+    return List.copyOf(accept(config, clock, false).keySet());
+  }
+
+  /**
+   * Does as {@link #accept(CoordinatorConfig, Clock)}, and queues a new job for the remaining
+   * rounds of each stopped one.
+   *
+   * @return the names of the new jobs, by those of the stopped ones
+   */
+  public static Map<String, String> acceptAndResubmit(CoordinatorConfig config, Clock clock) {
+    return accept(config, clock, true);
+  }
+
+  private static Map<String, String> accept(
+      CoordinatorConfig config, Clock clock, boolean resubmit) {
     if (Files.notExists(Path.of(config.home(), "restore/evidence"))) {
       throw nothingToAccept();
     }
@@ -225,7 +245,8 @@ public final class RestoreGuard {
         SqliteLedger ledger = SqliteLedger.examine(home.ledger(), home.path());
         Audit audit = config.audit(clock)) {
       ledger.beginWriting();
-      return new RestoreGuard(home.path(), ledger, verifier, audit).accept(clock.instant());
+      return new RestoreGuard(home.path(), ledger, verifier, audit)
+          .accept(clock.instant(), resubmit);
     } catch (IOException | LedgerException e) {
       throw UserErrorException.failed(
           "the home %s cannot be written (%s): check its disk, and run this again"
@@ -234,7 +255,8 @@ public final class RestoreGuard {
     }
   }
 
-  private List<String> accept(Instant now) throws IOException {
+  /** Returns each stopped job with its successor, which is empty if none is wanted. */
+  private Map<String, String> accept(Instant now, boolean resubmit) throws IOException {
     Shown lost = lost(kept()).orElseThrow(RestoreGuard::nothingToAccept);
     List<JobRow> unfinished =
         ledger.jobs(JobState.LIVE, Integer.MAX_VALUE).stream()
@@ -254,18 +276,29 @@ public final class RestoreGuard {
         "the ledger lacks " + lost.what(),
         "stopped",
         String.join(" ", names));
+    Map<String, String> successors = new LinkedHashMap<>();
+    names.forEach(name -> successors.put(name, ""));
+    if (resubmit) { // in the order of the queue, and before a kill could leave them stopped
+      Successors next = new Successors(home, ledger, audit, lost.signedAt());
+      ledger.jobs().stream()
+          .filter(unfinished::contains)
+          .forEach(job -> successors.put(job.name(), next.queue(job, now)));
+    }
     unfinished.forEach(
         job ->
             ledger.setJobState(
                 job.runId(),
                 JobState.STOPPED,
-                "stopped: the coordinator was restored from a backup"));
+                "stopped: the coordinator was restored from a backup"
+                    + (resubmit
+                        ? "; job " + successors.get(job.name()) + " takes its place"
+                        : "")));
     DurableFiles.writeOwnerOnly(
         acceptedFile,
         (now.isAfter(lost.signedAt()) ? now : lost.signedAt())
             .toString()
             .getBytes(StandardCharsets.US_ASCII));
-    return names;
+    return successors;
   }
 
   private static UserErrorException nothingToAccept() {

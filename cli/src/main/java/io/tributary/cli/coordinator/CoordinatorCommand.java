@@ -41,6 +41,7 @@ final class CoordinatorCommand extends Noun {
         Start.class,
         CoordinatorPageCommand.class,
         NewWrappingKey.class,
+        CoordinatorBackupCommand.class,
         CoordinatorRestoreCommand.class);
   }
 

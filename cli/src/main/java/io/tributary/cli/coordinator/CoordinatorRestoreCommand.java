@@ -17,17 +17,36 @@ import picocli.CommandLine.Option;
       "Go on with a home that was restored from an older backup.",
       "It stops the jobs that were unfinished in the backup, and writes that into the audit. This cannot be undone. See docs/how-to/backups.md."
     },
-    footer = {"", "Example:", "  tributary coordinator accept-restore --config coordinator.yaml"})
+    footer = {
+      "",
+      "Example:",
+      "  tributary coordinator accept-restore --config coordinator.yaml --resubmit"
+    })
 final class CoordinatorRestoreCommand extends Verb {
   @Option(names = "--config", required = true, description = "The coordinator's YAML file.")
   private Path config;
 
+  @Option(
+      names = "--resubmit",
+      description =
+          "Queue a job NAME-restored for each stopped one, which trains the remaining rounds from the backup's checkpoint. Sites approve it and charge it as a new job.")
+  private boolean resubmit;
+
   @Override
   public Integer call() {
-    List<String> stopped = RestoreGuard.accept(CoordinatorConfig.read(config), Clock.systemUTC());
+    CoordinatorConfig coordinator = CoordinatorConfig.read(config);
+    List<String> stopped = List.of();
+    if (resubmit) {
+      RestoreGuard.acceptAndResubmit(coordinator, Clock.systemUTC())
+          .forEach(
+              (job, next) ->
+                  out().printf("Job %s is stopped, and job %s takes its place.%n", job, next));
+    } else {
+      stopped = RestoreGuard.accept(coordinator, Clock.systemUTC());
+    }
     out()
         .printf(
-            "The restore is accepted. Start the coordinator, and eject again the sites that were ejected since the backup:%n  %s coordinator start --config %s%n",
+            "The restore is accepted. Start the coordinator, and repeat the submissions, ejections and revocations since the backup:%n  %s coordinator start --config %s%n",
             NextSteps.command(), NextSteps.word(config.toString()));
     for (String job : stopped) {
       out()

@@ -36,16 +36,21 @@ public final class HomeLedger {
    * @throws UserErrorException when there is no ledger, or none that can be read
    */
   public static <T> T read(Path home, Function<Ledger, T> question) {
+    return withFile(home, file -> ask(file, question));
+  }
+
+  /** Gives a reader the file that it may open: the ledger itself, or its temporary copy. */
+  public static <T> T withFile(Path home, Function<Path, T> reader) {
     Path file = CoordinatorHome.ledger(home);
     if (CoordinatorHome.isInhabited(home) || !Files.isRegularFile(file)) {
-      return ask(file, question); // which says what is there instead
+      return reader.apply(file); // which says what is there instead
     }
     Path directory = null;
     try {
       directory = Files.createTempDirectory("tributary-ledger");
       Path copy = directory.resolve(file.getFileName());
       copy(file, copy);
-      return ask(copy, question);
+      return reader.apply(copy);
     } catch (IOException e) {
       throw new UserErrorException(
           Kind.FAILED,
