@@ -14,6 +14,7 @@ import torch
 import transformers as hf
 from peft import PeftModel
 from safetensors.torch import load_file
+from transformers_oracle import token_gradients
 
 SPECIAL = ["<s>", "<pad>", "</s>", "<start_of_turn>", "<end_of_turn>", "<extra_id_2>", "<extra_id_1>", "<extra_id_0>"]
 TOKENS = {"vocab_size": 256 + len(SPECIAL), "bos_token_id": 0, "pad_token_id": 1, "eos_token_id": 2}
@@ -30,6 +31,7 @@ MODELS = {
     "mpnet": (hf.AutoModel, BLOCKS),
     "fnet": (hf.AutoModel, BLOCKS),  # it mixes padding into every position
     "mixtral": (hf.AutoModelForCausalLM, {**GROUPED, "num_local_experts": 4}),  # its experts are stacked while loading
+    "phi": (hf.AutoModelForCausalLM, BLOCKS),  # its head has a bias, and is not tied
     "gpt2": (hf.AutoModelForCausalLM, SIZES),
     "llama": (hf.AutoModelForCausalLM, GROUPED),
     "qwen2": (hf.AutoModelForCausalLM, GROUPED),
@@ -99,6 +101,8 @@ def check(directory):
     theirs = {name.replace(".default", ""): p.grad for name, p in adapted.named_parameters() if case["trained"] in name}
     error = sum((case["scale"] * ours[name] - gradient).square().sum() for name, gradient in theirs.items())
     assert error < 1e-8 * sum(gradient.square().sum() for gradient in theirs.values()), error
+    if rows := token_gradients(adapted, ours):
+        torch.testing.assert_close(*rows, atol=1e-5, rtol=1e-3)
 
 
 if __name__ == "__main__":

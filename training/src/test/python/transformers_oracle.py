@@ -27,6 +27,14 @@ def first_of_fused(name: str) -> str:
     return re.sub(r"\.(key|value)\.lora_A", ".query.lora_A", name).replace("up_proj.lora_A", "gate_proj.lora_A")
 
 
+def token_gradients(model: Any, exported: dict[str, Any]) -> tuple[dict[str, Any], dict[str, Any]] | None:
+    """Ours and PEFT's, for the trained tokens. The export has added ours to the base's rows."""
+    layers = {name: model.get_submodule(name.rpartition(".")[0]) for name in exported if "trainable_tokens" in name}
+    ours = {name: exported[name] - layer.trainable_tokens_original["default"] for name, layer in layers.items()}
+    theirs = {name: layer.trainable_tokens_delta["default"].grad for name, layer in layers.items()}
+    return (ours, theirs) if layers else None
+
+
 class Case:
     """One model with one head, and what the native engine has computed with it."""
 
@@ -118,6 +126,8 @@ class Case:
                     theirs[first_of_fused(name.replace(".default", ""))] += each.grad
             assert theirs.keys() == {first_of_fused(name) for name in ours if matrix in name}
             self.require_gradients(matrix, ours, theirs)
+        if rows := token_gradients(model, ours):
+            self.require_gradients("trained tokens", *rows)
         self.require_pipeline(model, adapter)
         if self.head == "causal-lm":
             self.require_logits(self.auto.from_pretrained(adapter, dtype=torch.float32), "the adapter by its name")

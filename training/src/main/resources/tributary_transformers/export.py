@@ -28,9 +28,15 @@ def require_finite(tensors: dict[str, torch.Tensor]) -> None:
 def write_adapter(tuned: Tuned, forward: Forward, order: Json, numbers: torch.dtype) -> None:
     directory = Path(order["directory"])
     tensors = {each.place["name"]: each.parameter.detach().to("cpu", numbers) for each in tuned.bindings}
-    require_finite(tensors)
-    whole = {name.rpartition(".")[0] for name in tensors if ".lora_" not in name}
+    whole = {name.rpartition(".")[0] for name in tensors if ".lora" not in name}
     config = tuned.adapter.peft_config["default"]
+    if tuned.rows:
+        rows = tuned.rows.merge()
+        config.trainable_token_indices = dict.fromkeys(rows, tuned.rows.ids.tolist())
+        tensors = {name: tensor for name, tensor in tensors.items() if name not in tuned.rows.changes}
+        for layer, values in rows.items():  # despite its name, PEFT's tensor holds the whole rows
+            tensors[f"{layer}.token_adapter.trainable_tokens_delta"] = values.to("cpu", numbers)
+    require_finite(tensors)
     # PEFT saves `classifier` as a whole, and cannot wrap its layers once more.
     config.modules_to_save = sorted({"classifier" if each.startswith("classifier.") else each for each in whole}) or None
     config.task_type = "SEQ_2_SEQ_LM" if forward.reads_source else TASKS.get(forward.head, "SEQ_CLS")
@@ -59,6 +65,8 @@ def export(tuned: Tuned, forward: Forward, order: Json) -> None:
     if order["adapter"]:
         write_adapter(tuned, forward, order, numbers)
         return
+    if tuned.rows:
+        tuned.rows.merge()
     merged = (tuned.model if tuned.adapter is None else tuned.adapter.merge_and_unload()).to(numbers)
     require_finite(dict(merged.named_parameters()))
     merged.save_pretrained(order["directory"])

@@ -6,7 +6,7 @@ import peft
 import torch
 import transformers
 
-from . import Json, RefusedError, checkpoint, nf4, placement
+from . import Json, RefusedError, checkpoint, nf4, placement, token_rows
 
 
 class Binding:
@@ -37,6 +37,8 @@ class Tuned:
         self.model, unfilled = checkpoint.load(order["source"])
         self.count, self.device = order["count"], device
         names = [place["name"] for place in order["bindings"]]
+        tied = token_rows.HEAD not in names
+        names = [name for name in names if name not in (token_rows.EMBEDDING, token_rows.HEAD)]
         known = dict(self.model.named_parameters(remove_duplicate=False))
         for name in names:
             if name.replace(".lora_A", "").replace(".lora_B", "") not in known:
@@ -58,6 +60,9 @@ class Tuned:
             name.replace(".default.", ".").replace(".base_layer.", "."): parameter
             for name, parameter in self.model.named_parameters(remove_duplicate=False)
         }
+        self.rows = token_rows.TokenRows(self.model, order["tokens"], tied=tied) if order.get("tokens") else None
+        if self.rows:
+            known.update(self.rows.changes)
         self.bindings = [Binding(place, known[place["name"]]) for place in order["bindings"]]
         self.trained = [binding for binding in self.bindings if binding.place["trained"]]
         first_values = first_values.to(device)

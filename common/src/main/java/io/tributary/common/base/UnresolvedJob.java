@@ -14,7 +14,9 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.Json;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -101,6 +103,19 @@ public final class UnresolvedJob {
         : null;
   }
 
+  /**
+   * What {@code model.tuning.tokens} says. {@link #resolved} leaves it out: it takes the tokenizer
+   * to read it.
+   */
+  public Optional<JsonNode> tokens() {
+    return Optional.ofNullable(keys.at("/model/tuning").get("tokens")).filter(any -> !any.isNull());
+  }
+
+  /** Whether the job says {@code model.context-length}. */
+  public boolean statesContextLength() {
+    return keys.get("model").hasNonNull("context-length");
+  }
+
   private String text(String key) {
     JsonNode value = keys.get("model").get(key);
     if (!value.isTextual() || value.asText().isBlank()) {
@@ -155,6 +170,7 @@ public final class UnresolvedJob {
               .formatted(model.get("context-length"), from(), pretrained.contextLength()));
     }
     ObjectNode tuning = group(model, "tuning");
+    tuning.remove("tokens");
     fill(tuning, "kind", "lora");
     if (tuning.get("kind").asText().equals("lora")) {
       fill(tuning, "rank", 8);
@@ -169,6 +185,8 @@ public final class UnresolvedJob {
     checked(() -> TaskKeys.moveIntoHead(job, pretrained, source));
     if (classes == null && answers != null) {
       fill(group(job, "data"), "classes", answers);
+    } else if (answers != null && !answers.equals(classes)) {
+      orderClasses(group(job, "data"), answers);
     }
     fillLocal(group(job, "local"), tuning.get("kind").asText(), !pretrained.head().languageModel());
     fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
@@ -214,6 +232,20 @@ public final class UnresolvedJob {
     fill(round, "deadline-millis", DEADLINE_MILLIS);
     fill(round, "evaluation-deadline-millis", DEADLINE_MILLIS);
     fill(round, "stall-millis", STALL_MILLIS);
+  }
+
+  /**
+   * A trained head has the job's classes in another letter case: they keep their spelling, and take
+   * the order of its logits.
+   */
+  private void orderClasses(ObjectNode data, List<String> answers) {
+    List<String> order = answers.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+    List<String> ordered =
+        classes.stream()
+            .sorted(Comparator.comparingInt(name -> order.indexOf(name.toLowerCase(Locale.ROOT))))
+            .toList();
+    (data.path("label").hasNonNull("classes") ? group(data, "label") : data)
+        .set("classes", Json.MAPPER.valueToTree(ordered));
   }
 
   private ObjectNode group(ObjectNode parent, String key) {

@@ -58,6 +58,22 @@ final class ArchitectureLayout {
     }
   }
 
+  /** Whether a language model's head is its token embedding. */
+  static boolean isTied(Architecture architecture) {
+    return architecture.tensors().stream().noneMatch(each -> each.role() == Architecture.Role.HEAD);
+  }
+
+  /** Some architectures, such as OPT, have embeddings that are narrower than their blocks. */
+  static int embeddingWidth(TransformerConfig config) {
+    return config.base().architecture().tensors().stream()
+        .filter(each -> each.role() == Architecture.Role.EMBEDDING)
+        .map(Architecture.Tensor::shape)
+        .filter(shape -> shape.size() == 2 && shape.get(0) >= config.vocabularySize())
+        .map(shape -> shape.get(1))
+        .findFirst()
+        .orElse(config.width());
+  }
+
   private static boolean adapted(Architecture.Tensor tensor, TuningRules tuning) {
     return tuning.kind() == TuningRules.Kind.LORA
         && tuning.targets().contains(tensor.role().target());

@@ -8,6 +8,12 @@ public final class ModelTensors {
   /** (V, d): input embedding and, transposed, a tied output head. */
   public static final String TOKEN_EMBEDDING = "token.embedding";
 
+  /** (k, d): added to the embedding's rows of {@code tuning.tokens}, and so to a tied head's. */
+  public static final String EMBEDDING_ROWS = "token.lora.rows";
+
+  /** (k, d): the same for a head that is not tied. */
+  public static final String HEAD_ROWS = "head.lora.rows";
+
   /** (T, d): added to the token embedding by position. */
   public static final String POSITION_EMBEDDING = "position.embedding";
 

@@ -179,6 +179,7 @@ public record TransformerConfig(
     requirePosition();
     requireHead();
     requireTuning();
+    requireTrainedTokens();
     TransformerLayout.require(this);
   }
 
@@ -280,6 +281,23 @@ public record TransformerConfig(
       throw new IllegalArgumentException(
           "model.tuning.kind is bias-only but model.biases is false: choose lora");
     }
+  }
+
+  private void requireTrainedTokens() {
+    if (tuning.tokens() == null) {
+      return;
+    }
+    if (base == null || stack != Stack.DECODER || !head.languageModel()) {
+      throw new IllegalArgumentException(
+          "model.tuning.tokens is stated, but it needs model.from with a decoder that writes text: leave it out");
+    }
+    if (tuning.targets().contains(ModelTensors.HEAD)) {
+      throw new IllegalArgumentException(
+          "model.tuning.tokens does not go with head in model.tuning.targets, since PEFT cannot load both: leave one out");
+    }
+    tuning
+        .tokens()
+        .forEach(id -> Checks.range("an id in model.tuning.tokens", id, 0, vocabularySize - 1));
   }
 
   private static void requireMultiple(String what, int value, String of, int part) {

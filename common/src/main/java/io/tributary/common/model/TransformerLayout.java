@@ -107,6 +107,9 @@ final class TransformerLayout {
   private void describe() {
     if (Architecture.of(config).isPresent()) {
       ArchitectureLayout.describe(config.base().architecture(), tuning, sink);
+      tokenRows(
+          ArchitectureLayout.embeddingWidth(config),
+          ArchitectureLayout.isTied(config.base().architecture()));
       return;
     }
     int width = config.width();
@@ -139,6 +142,16 @@ final class TransformerLayout {
     }
     finalNorm(ModelTensors.FINAL_NORM);
     head();
+    tokenRows(width, Boolean.TRUE.equals(config.head().tied()));
+  }
+
+  private void tokenRows(int width, boolean tied) {
+    if (tuning.tokens() != null) {
+      sink.tensor(ModelTensors.EMBEDDING_ROWS, ZEROS, true, tuning.tokens().size(), width);
+      if (!tied) {
+        sink.tensor(ModelTensors.HEAD_ROWS, ZEROS, true, tuning.tokens().size(), width);
+      }
+    }
   }
 
   private boolean trainsAll() {

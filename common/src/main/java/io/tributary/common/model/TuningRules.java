@@ -2,6 +2,7 @@ package io.tributary.common.model;
 
 import io.tributary.common.config.Checks;
 import java.util.List;
+import java.util.TreeSet;
 
 /**
  * Which tensors training may change; only these cost gradient time and travel in updates.
@@ -15,6 +16,8 @@ import java.util.List;
  *     2024), so that the mean of the sites' adapters is exact; null otherwise
  * @param quantization lora with a base model: how its frozen linear layers are held; null for as
  *     they are stored
+ * @param tokens lora with a base model that writes text: ids of the tokens whose rows of the
+ *     embedding and of the head are trained too; null for none
  */
 public record TuningRules(
     Kind kind,
@@ -23,7 +26,9 @@ public record TuningRules(
     List<String> targets,
     Boolean freezeEmbeddings,
     Boolean freezeA,
-    Quantization quantization) {
+    Quantization quantization,
+    List<Integer> tokens) {
+
   /** Everything is trained. */
   public static final TuningRules FULL = builder().build();
 
@@ -48,6 +53,7 @@ public record TuningRules(
       List.of("attention.input", "attention.output", "feedforward.input", "feedforward.output");
 
   private static final int MAX_RANK = 4096;
+  private static final int MAX_TOKENS = 256;
 
   /** What is trained. */
   public enum Kind {
@@ -80,6 +86,9 @@ public record TuningRules(
   /** Fills defaults and checks that every value belongs to the kind. */
   public TuningRules {
     kind = kind == null ? Kind.FULL : kind;
+    tokens = tokens == null || tokens.isEmpty() ? null : List.copyOf(new TreeSet<>(tokens));
+    Checks.range(
+        "the number of model.tuning.tokens", tokens == null ? 0 : tokens.size(), 0, MAX_TOKENS);
     if (kind == Kind.LORA) {
       Checks.required("model.tuning.rank", rank, "tuning.kind lora");
       Checks.range("model.tuning.rank", rank, 1, MAX_RANK);
@@ -103,6 +112,7 @@ public record TuningRules(
       Checks.absent("model.tuning.targets", targets, "tuning.kind lora");
       Checks.absent("model.tuning.freeze-a", freezeA, "tuning.kind lora");
       Checks.absent("model.tuning.quantization", quantization, "tuning.kind lora");
+      Checks.absent("model.tuning.tokens", tokens, "tuning.kind lora");
     }
     freezeA = Boolean.TRUE.equals(freezeA) ? freezeA : null; // one job, one digest
 
@@ -111,6 +121,18 @@ public record TuningRules(
     } else {
       Checks.absent("model.tuning.freeze-embeddings", freezeEmbeddings, "tuning.kind full");
     }
+  }
+
+  /** Rules that train no single tokens. */
+  public TuningRules(
+      Kind kind,
+      Integer rank,
+      Double alpha,
+      List<String> targets,
+      Boolean freezeEmbeddings,
+      Boolean freezeA,
+      Quantization quantization) {
+    this(kind, rank, alpha, targets, freezeEmbeddings, freezeA, quantization, null);
   }
 
   /** Rules that leave a base model as it is stored. */
@@ -143,7 +165,8 @@ public record TuningRules(
 
   /** The same adapters with A frozen. */
   public TuningRules withFrozenA() {
-    return new TuningRules(kind, rank, alpha, targets, freezeEmbeddings, true, quantization);
+    return new TuningRules(
+        kind, rank, alpha, targets, freezeEmbeddings, true, quantization, tokens);
   }
 
   /** Adapters on these layers. */
@@ -178,6 +201,7 @@ public record TuningRules(
     private Boolean freezeEmbeddings;
     private Boolean freezeA;
     private Quantization quantization;
+    private List<Integer> tokens;
 
     private Builder() {}
 
@@ -216,9 +240,15 @@ public record TuningRules(
       return this;
     }
 
+    public Builder tokens(List<Integer> tokens) {
+      this.tokens = tokens;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public TuningRules build() {
-      return new TuningRules(kind, rank, alpha, targets, freezeEmbeddings, freezeA, quantization);
+      return new TuningRules(
+          kind, rank, alpha, targets, freezeEmbeddings, freezeA, quantization, tokens);
     }
   }
 }

@@ -39,6 +39,9 @@ public record Caller(
   /** The same for a job with {@code model.tuning.quantization}. */
   public static final String QUANTIZED_BASES = "quantized-bases/1";
 
+  /** The same for a job with {@code model.tuning.tokens}. */
+  public static final String TRAINED_TOKENS = "trained-tokens/1";
+
   /** The same for SCAFFOLD, FedDyn or Ditto with {@code model.external}. */
   public static final String CORRECTIONS = "external-corrections/1";
 
@@ -85,6 +88,7 @@ public record Caller(
           TEXT_TASKS,
           PEFT,
           QUANTIZED_BASES,
+          TRAINED_TOKENS,
           TRAINER_SETTINGS,
           TASK_JOBS,
           STUDIES);
@@ -117,6 +121,7 @@ public record Caller(
           TEXT_TASKS,
           PEFT,
           QUANTIZED_BASES,
+          TRAINED_TOKENS,
           TRAINER_SETTINGS,
           TASK_JOBS,
           JOB_NEWS,

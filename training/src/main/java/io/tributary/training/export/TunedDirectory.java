@@ -183,6 +183,9 @@ record TunedDirectory(
     keys.put("inference_mode", true);
     keys.put("modules_to_save", config.head().languageModel() ? null : tensors.modulesToSave());
     keys.put("target_modules", tensors.targetModules());
+    if (config.tuning().tokens() != null) {
+      keys.put("trainable_token_indices", tensors.trainedTokens());
+    }
     return keys;
   }
 

@@ -10,7 +10,9 @@ import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.Checkpoint.Form;
 import io.tributary.training.pretrained.Checkpoint.Part;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -92,7 +94,7 @@ final class TunedTensors {
           true);
     }
     return Stream.concat(
-            lora.listed().stream(),
+            Stream.concat(lora.listed().stream(), withTokenRows().map(this::trainedRows)),
             savedWhole().stream()
                 .map(this::merge)
                 .map(tensor -> tensor.named(PEFT + tensor.name())))
@@ -104,6 +106,45 @@ final class TunedTensors {
    */
   List<String> targetModules() {
     return adapted().stream().map(this::module).toList();
+  }
+
+  /** PEFT's {@code trainable_token_indices}: the ids for each layer. */
+  Map<String, List<Integer>> trainedTokens() {
+    Map<String, List<Integer>> layers = new LinkedHashMap<>();
+    withTokenRows().forEach(part -> layers.put(module(part), config.tuning().tokens()));
+    return layers;
+  }
+
+  private Stream<Part> withTokenRows() {
+    return parts.stream().filter(part -> tokenRows(part).isPresent());
+  }
+
+  private Optional<TensorSpec> tokenRows(Part part) {
+    if (part.ours().equals(ModelTensors.TOKEN_EMBEDDING)) {
+      return trained.find(ModelTensors.EMBEDDING_ROWS);
+    }
+    return trained
+        .find(ModelTensors.HEAD_ROWS)
+        .filter(any -> linear(part).equals(ModelTensors.HEAD));
+  }
+
+  /** Despite its name, PEFT's tensor holds the whole rows. */
+  private ExportTensor trainedRows(Part part) {
+    List<Integer> ids = config.tuning().tokens();
+    return new ExportTensor(
+        PEFT + module(part) + ".token_adapter.trainable_tokens_delta",
+        List.of(ids.size(), config.width()),
+        (row, into) -> {
+          base.read(part.theirs(), (long) ids.get(row) * into.length, into, into.length);
+          addTokenRow(tokenRows(part).orElseThrow(), ids.get(row), into);
+        });
+  }
+
+  private void addTokenRow(TensorSpec change, int id, float[] into) {
+    int row = config.tuning().tokens().indexOf(id);
+    if (row >= 0) {
+      add(1, (int) change.offset() + row * into.length, 1, into);
+    }
   }
 
   List<String> modulesToSave() {
@@ -141,6 +182,7 @@ final class TunedTensors {
         trained.find(part.ours()).filter(any -> part.form() != Form.ADDED_ROW);
     Optional<TensorSpec> down = trained.find(ModelTensors.loraDown(linear(part)));
     Optional<TensorSpec> up = trained.find(ModelTensors.loraUp(linear(part)));
+    Optional<TensorSpec> tokenRows = tokenRows(part);
     boolean inBase = config.isInBase(part.ours());
     List<Integer> shape =
         inBase
@@ -157,6 +199,7 @@ final class TunedTensors {
           } else {
             Arrays.fill(into, 0);
           }
+          tokenRows.ifPresent(tensor -> addTokenRow(tensor, row, into));
           change.ifPresent(tensor -> addChange(part, tensor, row, into));
           down.ifPresent(tensor -> addAdapter(part, tensor, up.orElseThrow(), row, into));
         });

@@ -27,7 +27,9 @@ final class Backbone {
     this.normsLast = space.config.norm().before();
     this.norm =
         new Norm(space, 0, normsLast ? ModelTensors.FINAL_NORM : ModelTensors.EMBEDDING_NORM);
-    this.trainsBottom = space.config.tuning().kind() != TuningRules.Kind.LORA;
+    this.trainsBottom =
+        space.config.tuning().kind() != TuningRules.Kind.LORA
+            || space.config.tuning().tokens() != null;
     for (int layer = 0; layer < space.config.layers(); layer++) {
       blocks.add(
           new Block(

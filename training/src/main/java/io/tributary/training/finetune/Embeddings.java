@@ -8,6 +8,7 @@ import io.tributary.training.backend.Weight;
 import io.tributary.training.engine.VocabularyEnds;
 import io.tributary.training.pretrained.Checkpoint;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -17,11 +18,13 @@ final class Embeddings {
   private final Backend backend;
   private final Weight tokens; // (V, d)
   private final Weight positions; // with token type 0 added; null where they are rotary
+  private final Optional<TokenRows> trainedRows;
   private Tensor types; // (2, d): what each type adds to type 0; read at the first pair of texts
 
   Embeddings(Workspace space) {
     this.space = space;
     this.backend = space.backend;
+    this.trainedRows = TokenRows.ofEmbedding(space);
     this.tokens = space.weight(ModelTensors.TOKEN_EMBEDDING);
     this.positions = space.weight(ModelTensors.POSITION_EMBEDDING);
   }
@@ -34,6 +37,7 @@ final class Embeddings {
     }
     Tensor x = space.scratch("embedded", ids.length, space.config.width());
     backend.gatherRows(tokens.value(), ids, false, x);
+    trainedRows.ifPresent(rows -> rows.embed(ids, x));
     if (positions != null) {
       backend.gatherRows(positions.value(), joined(sequences, this::positionRows), true, x);
     }
@@ -47,6 +51,8 @@ final class Embeddings {
 
   /** Adds (N, d) to the gradients of the embeddings, if they are trained. */
   void backward(List<Sequence> sequences, Tensor gradient) {
+    trainedRows.ifPresent(
+        rows -> rows.embedBackward(joined(sequences, Sequence::tokens), gradient));
     if (tokens.gradient() == null) {
       return;
     }

@@ -5,6 +5,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -15,9 +16,12 @@ final class Head {
   private final Workspace space;
   private final HeadLayer hidden; // or null
   private final Linear last;
+  private final Optional<TokenRows> trainedRows;
+  private Tensor input; // of the last layer
 
   Head(Workspace space) {
     this.space = space;
+    this.trainedRows = TokenRows.ofHead(space);
     this.hidden = HeadLayer.of(space);
     this.last =
         new Linear(
@@ -31,10 +35,10 @@ final class Head {
 
   /** From (rows, d) to logits (rows, answers), valid until the next call. */
   Tensor forward(Tensor x) {
-    return last.forward(
-        hidden == null ? x : hidden.forward(x),
-        false,
-        space.scratch("logits", x.rows(), answers()));
+    input = hidden == null ? x : hidden.forward(x);
+    Tensor logits = last.forward(input, false, space.scratch("logits", x.rows(), answers()));
+    trainedRows.ifPresent(rows -> rows.addLogits(input, logits));
+    return logits;
   }
 
   /**
@@ -59,6 +63,7 @@ final class Head {
   /** Writes the gradient (rows, d) of the rows that were given last. */
   void backward(Tensor gradLogits, Tensor gradInput) {
     last.backward(gradLogits, false, gradInput);
+    trainedRows.ifPresent(rows -> rows.logitsBackward(input, gradLogits, gradInput));
     if (hidden != null) {
       space.backend.copy(hidden.backward(gradInput), gradInput);
     }

@@ -48,6 +48,7 @@ public final class PackedRecords {
     TransformerConfig config = space.config;
     return space.backend.recordPacking().isPresent()
         && config.tuning().kind() == TuningRules.Kind.LORA
+        && config.tuning().tokens() == null
         && config.layout().tensors().stream()
             .noneMatch(tensor -> tensor.name().endsWith(ModelTensors.gain("")));
   }

@@ -97,7 +97,8 @@ public final class JobFiles {
       return ConfigReader.readYamlText(yaml, JobSpec.class, source);
     }
     BaseImport base = bases.apply(job);
-    return job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
+    JobSpec resolved = job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
+    return TrainedTokens.addTo(resolved, job);
   }
 
   static Optional<Path> local(UnresolvedJob job, Path directory) {

@@ -69,6 +69,9 @@ record Binding(
                             true)));
       }
     }
+    for (String name : List.of(ModelTensors.EMBEDDING_ROWS, ModelTensors.HEAD_ROWS)) {
+      layout.find(name).ifPresent(rows -> all.add(whole(model, rows, name)));
+    }
     return all;
   }
 

@@ -39,6 +39,7 @@ final class TorchModel implements AutoCloseable {
       int count,
       @Nullable Integer rank,
       @Nullable Double alpha,
+      @Nullable List<Integer> tokens,
       int threads,
       String base) {}
 
@@ -83,6 +84,7 @@ final class TorchModel implements AutoCloseable {
             first.length,
             config.tuning().rank(),
             config.tuning().alpha(),
+            config.tuning().tokens(),
             threads,
             use == Use.EXPORT
                 ? "float32"

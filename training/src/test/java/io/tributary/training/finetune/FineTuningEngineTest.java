@@ -16,6 +16,7 @@ import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.cpu.CpuBackend;
 import io.tributary.training.backend.cpu.CpuBackends;
+import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.LanguageModelEngine;
@@ -50,6 +51,10 @@ import org.junit.jupiter.api.io.TempDir;
 class FineTuningEngineTest {
   private static final String CLASSES = ", data: {classes: [a, b, c]}";
 
+  /** The tokens of the sequence of length 9. */
+  private static final String TOKENS =
+      "{tokens: %s}".formatted(new SplittableRandom(9).ints(10, 0, 256).boxed().toList());
+
   @TempDir static Path directory;
 
   @BeforeAll
@@ -73,6 +78,8 @@ class FineTuningEngineTest {
     return List.of(
         model("llama", "{kind: lora}", ""),
         model("llama", "{kind: lora, targets: [head]}", ""),
+        model("llama", TOKENS, ""),
+        model("gpt2", TOKENS, ""),
         model("llama", "{kind: full}", CLASSES),
         model("llama", "{kind: head-only}", ""),
         model("gpt2", "{kind: lora}", CLASSES),
@@ -227,7 +234,7 @@ class FineTuningEngineTest {
   void generationEqualsThatOfTheMergedModelBeyondTheContextAndThroughBeams(@TempDir Path exports)
       throws IOException {
     for (String family : List.of("gpt2", "llama")) {
-      TransformerConfig config = model(family, "{kind: lora}", "");
+      TransformerConfig config = model(family, TOKENS, "");
       float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
       ModelExport.plan("a", config, ModelExport.Format.SAFETENSORS, WeightType.F32, exports)
           .write(weights, exports.resolve(family));
@@ -348,6 +355,33 @@ class FineTuningEngineTest {
         assertThat(records.offer(batch(config, 65), each -> {})).isFalse();
       } finally {
         ComputeThreads.useInJava(1);
+      }
+    }
+  }
+
+  @Test
+  void trainedTokensAgreeOnBothBackEndsAndAreNeverPackedForDpSgd() {
+    int first = new SplittableRandom(9).ints(1, 0, 256).sum();
+    for (TransformerConfig config :
+        List.of(
+            model("llama", TOKENS, ""),
+            model("gpt2", TOKENS, ""),
+            model("gpt2", "{tokens: [" + first + "]}", ""))) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      try (FineTuningEngine cpu = new FineTuningEngine(config, BackendKind.CPU, Precision.FLOAT32);
+          FineTuningEngine nd4j =
+              new FineTuningEngine(
+                  config, new Nd4jBackend(config, true), KeptActivations.BLOCK_INPUTS);
+          DecodingEngine onCpu = new FineTunedDecoder(config, weights, 1, true, BackendKind.CPU);
+          DecodingEngine onNd4j =
+              new FineTunedDecoder(config, weights, 1, true, BackendKind.ND4J)) {
+        for (TokenBatch batch : List.of(batch(config, 9, 70), batch(config, 1))) {
+          assertClose(gradient(nd4j, weights, batch), gradient(cpu, weights, batch), 1e-4);
+        }
+        int[][] prompt = {{first, 3}};
+        assertClose(onNd4j.prefill(prompt), onCpu.prefill(prompt), 1e-4);
+        assertClose(onNd4j.step(new int[] {first}), onCpu.step(new int[] {first}), 1e-4);
+        assertThat(cpu.packedRecords(weights)).isEmpty();
       }
     }
   }

@@ -202,6 +202,27 @@ class TorchEngineTest {
     assertOracleAgrees("export", out);
   }
 
+  /**
+   * Tied and untied heads, of native families and of others. One token is an input, one a target,
+   * and one neither.
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"llama", "qwen3", "gpt2", "gemma2", "phi"})
+  void trainedTokensHaveTheGradientsOfPeftOnEveryEngine(String type, @TempDir Path out)
+      throws IOException {
+    int input = RandomBatch.of(model(type, "kind: lora", "text"), 9).batch().input(0);
+    String tuning = "freeze-a: true, tokens: [%d, '</s>', <end_of_turn>]".formatted(input);
+    anotherArchitectureIsExportedWithTheLossAndGradientThatItHasHere(type, tuning, "text", out);
+    assertThat(out.resolve("adapter/adapter_config.json"))
+        .content()
+        .containsPattern("trainable_token_indices\" ?: \\{");
+    TransformerConfig config = model(type, tuning, "text");
+    assertClose(searched(config, true), searched(config, false));
+    if (config.base().architecture() == null) {
+      aNativeFamilyHasTheLogitsAndGradientsOfDl4j(type, tuning, "text");
+    }
+  }
+
   private static void assertOracleAgrees(String check, Path argument) throws IOException {
     oracle.outputWriter(StandardCharsets.UTF_8).append(check + " " + argument + "\n").flush();
     assertThat(oracle.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("agrees");

@@ -43,6 +43,9 @@ public record SiteVersion(List<String> capabilities) {
                     job.model().tuning() != null && job.model().tuning().quantization() != null
                         ? Caller.QUANTIZED_BASES
                         : null,
+                    job.model().tuning() != null && job.model().tuning().tokens() != null
+                        ? Caller.TRAINED_TOKENS
+                        : null,
                     job.model().external() != null && job.model().external().settings() != null
                         ? Caller.TRAINER_SETTINGS
                         : null,

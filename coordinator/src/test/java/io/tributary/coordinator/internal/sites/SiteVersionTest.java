@@ -3,11 +3,13 @@ package io.tributary.coordinator.internal.sites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.Caller;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SiteVersionTest {
@@ -30,5 +32,19 @@ class SiteVersionTest {
     assertThat(older.objection(job("quantization: nf4")))
         .contains("its client lacks quantized-bases/1: this site must upgrade Tributary");
     assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job("quantization: nf4"))).isEmpty();
+  }
+
+  @Test
+  void aSiteThatTrainsNoSingleTokensIsLeftOutOfSuchJobs() {
+    JobSpec plain = job("kind: lora");
+    JobSpec job =
+        Kinds.with(
+            plain,
+            "model",
+            Kinds.with(
+                plain.model(), "tuning", Kinds.with(plain.model().tuning(), "tokens", List.of(2))));
+    assertThat(new SiteVersion(List.of(Caller.BASE_MODELS)).objection(job))
+        .contains("its client lacks trained-tokens/1: this site must upgrade Tributary");
+    assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job)).isEmpty();
   }
 }

@@ -1,12 +1,18 @@
 package io.tributary.training.pretrained.internal.heads;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.model.HeadRules;
 import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a head answers, by name.
@@ -14,6 +20,12 @@ import java.util.Set;
  * @param classes null for a language model and for a number
  */
 public record TaskHead(HeadRules.Kind kind, List<String> classes) {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TaskHead.class);
+
+  /** The heads whose loss was told: one command reads its job several times. */
+  private static final Set<List<TaskHead>> REPLACED = ConcurrentHashMap.newKeySet();
+
   /**
    * The head for a job: the checkpoint's own, unless the job asks for something else.
    *
@@ -22,12 +34,36 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
    */
   public static TaskHead chosen(
       HeadRules.Kind kind, List<String> wanted, Optional<TaskHead> trained, boolean encoder) {
+    TaskHead chosen = choose(kind, wanted, trained, encoder);
+    trained
+        .filter(
+            own ->
+                !own.equals(chosen)
+                    && !chosen.kind.languageModel()
+                    && REPLACED.add(List.of(own, chosen)))
+        .ifPresent(
+            own ->
+                LOG.warn(
+                    "the checkpoint's trained head does {} but the job asks for {}, so a new head starts from chance. To keep the trained one, state its classes, and map the sites' labels by data.labels",
+                    own.shown(),
+                    chosen.shown()));
+    return chosen;
+  }
+
+  private String shown() {
+    return kind + (classes == null ? "" : " of " + OneLine.of(classes.toString()));
+  }
+
+  private static TaskHead choose(
+      HeadRules.Kind kind, List<String> wanted, Optional<TaskHead> trained, boolean encoder) {
     Optional<TaskHead> own =
         trained
             .filter(head -> kind == null || kind == head.kind)
             .filter(head -> head.answers(wanted));
     if (own.isPresent()) {
-      if (wanted != null && !wanted.equals(own.get().classes)) {
+      if (wanted != null
+          && !wanted.equals(own.get().classes)
+          && wanted.containsAll(own.get().classes)) {
         throw new IllegalArgumentException(
             "data.classes is %s but the trained head answers %s: state that order, or leave data.classes out"
                 .formatted(wanted, own.get().classes));
@@ -84,8 +120,19 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
     return config.keys().path("architectures").path(0).asText().endsWith(classEnding);
   }
 
+  /** Letter case does not count, unless it tells two classes apart. */
   private boolean answers(List<String> wanted) {
-    return wanted == null || (classes != null && Set.copyOf(classes).equals(Set.copyOf(wanted)));
+    if (wanted == null || classes == null) {
+      return wanted == null;
+    }
+    return Set.copyOf(classes).equals(Set.copyOf(wanted))
+        || (wanted.size() == classes.size()
+            && lowerCase(classes).size() == classes.size()
+            && lowerCase(classes).equals(lowerCase(wanted)));
+  }
+
+  private static Set<String> lowerCase(List<String> names) {
+    return names.stream().map(name -> name.toLowerCase(Locale.ROOT)).collect(Collectors.toSet());
   }
 
   /** Of a head that is no language model's. */
