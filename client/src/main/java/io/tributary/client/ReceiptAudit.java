@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.FormerRuns;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
 import io.tributary.common.algorithm.Counted;
@@ -190,7 +191,12 @@ public final class ReceiptAudit {
         findings.add(unbelievable(entry, e));
       }
     }
-    JobAudit audit = new JobAudit(run, home, verifier, List.copyOf(valid.values()));
+    JobAudit audit =
+        new JobAudit(
+            run,
+            home,
+            new FormerRuns(home.log()).verifier(run, verifier),
+            List.copyOf(valid.values()));
     valid.forEach(
         (entry, receipt) ->
             findings.add(audited(entry, receipt, isSecond(entry, valid.keySet()), audit)));

@@ -11,6 +11,9 @@ import picocli.CommandLine.Option;
 
 /** Lets a site in that makes its own key. */
 abstract class AdmissionVerb extends AuthorityVerb {
+  static final String STEWARD_HINT =
+      "The new site approves every job unless it asks for a steward. To have a person there approve each job first, add --steward to that command.";
+
   @Option(names = "--site", required = true, description = "Name of the site.")
   String site;
 

@@ -37,6 +37,7 @@ final class CertsInviteCommand extends AdmissionVerb {
             "Hand this line to site %s as you would a password. There, while the coordinator"
                 + " runs:%n  tributary client join LINE --data DIR|FILE%n",
             site);
+    err().println(STEWARD_HINT);
     return 0;
   }
 }

@@ -75,6 +75,7 @@ final class CertsSignCommand extends AdmissionVerb {
             Certificates.fingerprint(request.key()),
             Certificates.fingerprint(root),
             target.getFileName());
+    err().println(STEWARD_HINT);
     return 0;
   }
 }

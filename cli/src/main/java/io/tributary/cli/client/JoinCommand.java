@@ -7,6 +7,7 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.DataReport;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
 import io.tributary.client.TrainerRules;
 import io.tributary.client.join.JoinListener;
 import io.tributary.client.join.JoinRequest;
@@ -95,6 +96,18 @@ public final class JoinCommand extends Verb {
           "Threads for training; the site keeps the number. Default: TRIBUTARY_THREADS, or all cores.")
   private Integer threads;
 
+  @Option(
+      names = "--steward",
+      description =
+          "Have a person at this site approve each job. Default: the site approves every job that its policy allows.")
+  private boolean steward;
+
+  @Option(
+      names = "--new-root",
+      description =
+          "Move a stopped site to the invitation's federation. It keeps its steward, policy, data sets and privacy account.")
+  private boolean newRoot;
+
   @ArgGroup private Then then = new Then();
 
   /** At most one. */
@@ -130,7 +143,9 @@ public final class JoinCommand extends Verb {
             proxy,
             postQuantum,
             threads,
-            trainers == null ? List.of() : TrainerRules.read(trainers));
+            trainers == null ? List.of() : TrainerRules.read(trainers),
+            steward,
+            newRoot);
     SiteJoin.Joined joined = new SiteJoin(request, new Printer()).join(given);
     explain(joined.config(), joined.file());
     if (then.service) {
@@ -162,6 +177,7 @@ public final class JoinCommand extends Verb {
             Never leaves: the rows and texts, the names of files, this site's key.
             An update can still betray something of its data, unless the job is private (docs/reference/privacy.md).
             To take private jobs only, or fewer columns, state privacy or policy in %s.
+            %5$s
             For one job, exactly:  %s client explain --config %3$s --job JOB.yaml
             To start this site:    %4$s client start --config %3$s
 
@@ -169,7 +185,10 @@ public final class JoinCommand extends Verb {
             columns == null ? "any part of this data" : "the columns " + columns,
             config.policy().maxModelBytes() >> 20,
             NextSteps.word(file.toString()),
-            NextSteps.command());
+            NextSteps.command(),
+            config.policy().approval() == SitePolicy.Approval.STEWARD
+                ? "Each job waits until this site's steward approves it, on the site's page or by `client approve`."
+                : "This site approves every job that its policy allows. To have a person approve each one,\nset policy.approval to steward in that file, and start the site again.");
   }
 
   private final class Printer implements JoinListener {

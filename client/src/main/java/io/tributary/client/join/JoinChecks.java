@@ -12,10 +12,10 @@ import io.tributary.client.TrainerRules;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.TextColumns;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.Certificates;
+import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.tls.TlsMaterial;
 import io.tributary.training.TrainingEngine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,16 +38,42 @@ final class JoinChecks {
     this.listener = listener;
   }
 
-  void requireOwn(SiteName site, String root) {
-    Path ca = directory.resolve(CertificateFiles.ROOT);
+  /**
+   * Refuses the directory of another site, and a move to another root that was not asked for.
+   *
+   * @return whether the site moves
+   */
+  boolean requireOwn(SiteName site, String root, boolean newRoot) {
+    Path file = directory.resolve(SiteFile.NAME);
+    SiteConfig.Tls tls =
+        Files.exists(file) ? SiteConfig.read(file).tls() : SiteConfig.Tls.in(directory);
+    Path ca = Path.of(tls.ca());
     Path request = directory.resolve(SigningRequest.FILE);
-    if ((Files.exists(ca) && !Certificates.fingerprint(TlsMaterial.loadRoot(ca)).equals(root))
-        || (Files.exists(request) && !SigningRequest.read(request).site().equals(site))) {
+    String held =
+        Files.exists(ca) ? Certificates.fingerprint(PemFiles.certificates(ca).get(0)) : root;
+    boolean moves = !held.equals(root);
+    if (Files.exists(request)
+        ? !SigningRequest.read(request).site().equals(site)
+        : moves
+            && Files.exists(Path.of(tls.certificate()))
+            && !PeerIdentity.Site.of(PemFiles.certificates(Path.of(tls.certificate())).get(0))
+                .name()
+                .equals(site)) {
       throw refused(
-          directory
-              + " belongs to another site or federation: choose another --dir. Nothing was"
-              + " changed");
+          "%s belongs to another site than %s: ask for an invitation in its name, or choose another --dir for a new site without its policy and privacy account. Nothing was changed"
+              .formatted(directory, site));
     }
+    if ((moves || newRoot) && !(Files.exists(file) && Files.exists(ca))) {
+      throw refused(
+          "%s has no site that could move to a new root with its policy and privacy account: name the directory with its client.yaml and its old ca.pem by --dir. For a new site, choose an empty --dir, without --new-root. Nothing was changed"
+              .formatted(directory));
+    }
+    if (moves && !newRoot) {
+      throw refused(
+          "%s belongs to another federation. To move it with its steward, policy and privacy account, confirm the new root with the operator by telephone, stop the site, and add --new-root. Another --dir would start without them. The new root is %s. Nothing was changed"
+              .formatted(directory, root));
+    }
+    return moves;
   }
 
   void checkData(SiteConfig config) throws IOException {

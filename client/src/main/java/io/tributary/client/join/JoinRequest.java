@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  *     label}
  * @param postQuantum whether to allow only the post-quantum key exchange
  * @param trainers which bring their own data; may be empty
+ * @param steward whether a person at the site approves each job
+ * @param newRoot whether a site that has joined before may move to another root
  */
 public record JoinRequest(
     @Nullable Path directory,
@@ -22,7 +24,21 @@ public record JoinRequest(
     @Nullable String proxy,
     boolean postQuantum,
     @Nullable Integer threads,
-    List<TrainerRules> trainers) {
+    List<TrainerRules> trainers,
+    boolean steward,
+    boolean newRoot) {
+  /** A site that asks for no steward, and stays with its root. */
+  public JoinRequest(
+      @Nullable Path directory,
+      @Nullable Path data,
+      Map<String, Object> dataKeys,
+      @Nullable String proxy,
+      boolean postQuantum,
+      @Nullable Integer threads,
+      List<TrainerRules> trainers) {
+    this(directory, data, dataKeys, proxy, postQuantum, threads, trainers, false, false);
+  }
+
   /** A site with this data, and all defaults. */
   public static JoinRequest of(Path directory, Path data) {
     return new JoinRequest(directory, data, Map.of(), null, false, null, List.of());

@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextColumns;
@@ -25,6 +26,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@code client.yaml} of a site that joins. */
 final class SiteFile {
+  static final String NAME = "client.yaml";
+
+  private static final String HEADER =
+      """
+      # This site approves every job that its policy allows, unless policy.approval is steward.
+      # Then a person here approves each job first: docs/how-to/governance.md.
+      """;
+
   private final JoinRequest request;
   private final Path directory;
   private final JoinListener listener;
@@ -58,7 +67,12 @@ final class SiteFile {
                 .data(data())
                 .training(new SiteTraining(null, request.threads()))
                 .trainers(request.trainers())
+                .policy(SitePolicy.builder().approval(approval()).build())
                 .build());
+  }
+
+  private SitePolicy.@Nullable Approval approval() {
+    return request.steward() ? SitePolicy.Approval.STEWARD : null;
   }
 
   private @Nullable DataSource data() {
@@ -103,6 +117,7 @@ final class SiteFile {
           "trainers in %s differ from those of --trainers: change the file, or leave the option out. Nothing was changed"
               .formatted(file));
     }
+    requireSame(file, "policy.approval", approval(), config.policy().approval());
     requireSame(file, "training.threads", request.threads(), config.training().threads());
     requireSame(file, "coordinator.proxy", request.proxy(), config.coordinator().proxy());
     requireSame(
@@ -151,7 +166,8 @@ final class SiteFile {
     if (request.threads() != null) {
       keys.put("training", config.training());
     }
-    DurableFiles.writeOwnerOnly(file, ConfigReader.toYaml(keys).getBytes(StandardCharsets.UTF_8));
+    DurableFiles.writeOwnerOnly(
+        file, (HEADER + ConfigReader.toYaml(keys)).getBytes(StandardCharsets.UTF_8));
   }
 
   private static String absolute(Path path) {

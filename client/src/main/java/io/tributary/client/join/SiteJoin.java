@@ -5,6 +5,8 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.certs.Invitation;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.FormerRuns;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.HomeLock;
@@ -12,6 +14,7 @@ import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Route;
 import java.io.File;
 import java.io.IOException;
@@ -87,9 +90,9 @@ public final class SiteJoin {
     Path directory = request.directory() == null ? directoryOf(site) : request.directory();
     JoinChecks checks = new JoinChecks(directory, listener);
     SiteFile yaml = new SiteFile(request, directory, listener);
-    Path file = directory.resolve("client.yaml");
+    Path file = directory.resolve(SiteFile.NAME);
     try {
-      checks.requireOwn(site, root);
+      boolean moves = checks.requireOwn(site, root, request.newRoot());
       boolean first = !Files.exists(file);
       SiteConfig config =
           first
@@ -97,11 +100,18 @@ public final class SiteJoin {
               : yaml.unchanged(file);
       checks.checkData(config); // before the secret is spent
       checks.checkDisk(config);
-      HomeLock lock = HomeLock.acquire(config.homePath());
+      HomeLock lock = lock(config, moves);
       try (lock) {
-        Enrolment enrolment = new Enrolment(directory, config, listener);
-        certify.accept(enrolment);
-        Link link = enrolment.link();
+        if (moves) {
+          config = new RootChange(directory, config, listener).to(root, Route.to(address), certify);
+        } else {
+          certify.accept(new Enrolment(directory, config, listener));
+        }
+        if (request.newRoot()) {
+          FormerRuns.rejoin(
+              SiteHome.at(config.homePath()), TlsMaterial.loadRoot(Path.of(config.tls().ca())));
+        }
+        Link link = new Enrolment(directory, config, listener).link();
         if (!first && link.tls() == null) {
           listener.found("link", "not now: " + link.problem());
         } else {
@@ -127,6 +137,20 @@ public final class SiteJoin {
       return new Joined(site, file, config);
     } catch (IOException e) {
       throw notWritten(e);
+    }
+  }
+
+  /** The lock's own advice, to choose another home, would leave the privacy account behind. */
+  private static HomeLock lock(SiteConfig config, boolean moves) {
+    HomeLock.requireOwner(config.homePath());
+    try {
+      return HomeLock.acquire(config.homePath());
+    } catch (UserErrorException e) {
+      throw moves && e.kind() == UserErrorException.Kind.REFUSED
+          ? UserErrorException.refused(
+              "this site is running: stop its client, and run the same command again. Nothing was changed",
+              e)
+          : e;
     }
   }
 

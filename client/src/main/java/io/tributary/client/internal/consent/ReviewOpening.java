@@ -39,7 +39,7 @@ public final class ReviewOpening {
         "Data set",
         Objects.toString(
             job.dataset(),
-            job.model().external() == null
+            job.analysis() != null || job.asksStatistics() || job.model().external() == null
                 ? "This site's default data set."
                 : "The data that this site gives its own trainer."));
     facts.put(

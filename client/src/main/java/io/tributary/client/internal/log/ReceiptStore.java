@@ -52,11 +52,13 @@ public final class ReceiptStore {
   private final Path directory;
   private final SiteName site;
   private final StatementVerifier verifier;
+  private final FormerRuns former;
 
   public ReceiptStore(Path directory, SiteName site, StatementVerifier verifier) {
     this.directory = directory;
     this.site = site;
     this.verifier = verifier;
+    this.former = new FormerRuns(directory);
   }
 
   /** What became of a receipt; in each case it is durable. */
@@ -181,7 +183,7 @@ public final class ReceiptStore {
     StatementException damage = null;
     for (Path file : files) {
       try {
-        return Optional.of(verifier.receipt(statement(file)).pseudonym());
+        return Optional.of(former.verifier(run, verifier).receipt(statement(file)).pseudonym());
       } catch (StatementException e) {
         damage = e;
       }
@@ -209,7 +211,8 @@ public final class ReceiptStore {
   }
 
   /**
-   * The newest round with a receipt, of the runs whose receipts came last.
+   * The newest round with a receipt, of the runs whose receipts came last. Those of a former
+   * federation are left out: this coordinator must not hear of them.
    *
    * @param most runs
    */
@@ -217,6 +220,7 @@ public final class ReceiptStore {
     List<Path> runs =
         SiteHome.newestFirst(directory, "*").stream()
             .filter(run -> TaskId.isRunId(run.getFileName().toString()) && Files.isDirectory(run))
+            .filter(run -> !former.has(run.getFileName().toString()))
             .limit(most)
             .toList();
     Map<String, Integer> newest = new LinkedHashMap<>();
@@ -266,7 +270,7 @@ public final class ReceiptStore {
    * @throws StatementException if it is invalid, or is another site's or round's
    */
   public Receipt read(Entry entry) throws IOException, StatementException {
-    Receipt receipt = verifier.receipt(statement(entry.file()));
+    Receipt receipt = former.verifier(entry.run(), verifier).receipt(statement(entry.file()));
     require("site", site, receipt.site());
     require("run", entry.run(), receipt.task().runId());
     require("round", entry.round(), receipt.task().round());

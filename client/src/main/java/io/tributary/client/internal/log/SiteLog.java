@@ -55,11 +55,13 @@ public final class SiteLog {
 
   private final Path directory;
   private final StatementVerifier verifier;
+  private final FormerRuns former;
   private final Map<String, LogChain> open = new LinkedHashMap<>(MAX_OPEN, 0.75f, true);
 
   public SiteLog(Path directory, StatementVerifier verifier) {
     this.directory = directory;
     this.verifier = verifier;
+    this.former = new FormerRuns(directory);
   }
 
   /**
@@ -110,6 +112,10 @@ public final class SiteLog {
    * @throws IOException if it cannot be written; it may come again
    */
   public Taken add(String run, SignedStatement statement) throws IOException, StatementException {
+    if (former.has(run)) {
+      throw new StatementException(
+          "that run began under a root that this site has left: submit the job anew");
+    }
     // Only said so far; each way on from here verifies it, the usual one just once.
     LogEntry entry = StatementBodies.entry(statement.getBody());
     if (!entry.runId().equals(run)) {
@@ -161,7 +167,7 @@ public final class SiteLog {
   /** An entry that is here, verified again. */
   public LogEntry entry(String run, int sequence) throws IOException {
     try {
-      return verifier.entry(statementAt(run, sequence));
+      return former.verifier(run, verifier).entry(statementAt(run, sequence));
     } catch (StatementException e) {
       throw new IOException("the log of run " + run + " was changed: " + e.getMessage(), e);
     }
@@ -255,7 +261,7 @@ public final class SiteLog {
 
   private LogChain readOrRepair(String run) throws IOException {
     Path file = fileOf(directory, run);
-    LogChain chain = new LogChain(verifier);
+    LogChain chain = new LogChain(former.verifier(run, verifier));
     try {
       LogFile.read(file, chain::append);
     } catch (NoSuchFileException e) {
