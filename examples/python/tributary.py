@@ -1311,7 +1311,8 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
             stepped = {"server": {}} if "server_step" in functions else job  # its buffers are marked
             block = {"external": model.layout(digest.hexdigest(), stepped), "initial-weights": first}
         options["job"] = Path(scratch, "job")
-        cohort = {"cohort": options["sites"]} if "sites" in options else {}
+        names_sites = isinstance(job, dict) and job.get("sites") is not None  # then the cohort is their number
+        cohort = {"cohort": options["sites"]} if "sites" in options and not names_sites else {}
         options["job"].write_text(_job_text(job, block, name="simulation", rounds=10, round=cohort), encoding="utf-8")
         if trainer is None and not isinstance(job, dict):
             options["job"] = job  # model.from may name a directory beside it

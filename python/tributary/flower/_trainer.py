@@ -159,7 +159,7 @@ class Trainer:
     def _submit(self, federation: _core.Federation, given: Any) -> str:
         job, names = _job.read(given), []
         program = hashlib.sha256(self.program.read_bytes()).hexdigest()
-        sites = job.get("round", {}).get("cohort")
+        sites = job.get("round", {}).get("cohort", len(job.get("sites") or ()) or None)
         if sites is None and not (
             sites := sum(site["connected"] and not site["ejected"] for site in federation.sites())
         ):
@@ -207,6 +207,7 @@ class Trainer:
     def _prepared(self, job: Config, plan: Plan, sites: int, node_config: Config) -> tuple[Config, FirstModel]:
         rounds = _job.positive("rounds", job.get("rounds", _ROUNDS if plan.rounds is None else plan.rounds))
         cohort = job.get("round", {}).get("cohort")
+        sites = min(sites, len(job.get("sites") or ()) or sites)
         cohort = _job.positive("round.cohort", plan.cohort(sites) if cohort is None else cohort)
         if self._initial is not None:
             arrays = self._initial

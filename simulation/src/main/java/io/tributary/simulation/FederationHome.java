@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import java.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.LoggerFactory;
 
 /**
  * The files of a federation on this machine: an authority, a job, a configuration and a directory
@@ -68,7 +70,11 @@ public final class FederationHome {
     CertificateAuthority authority =
         new CertificateAuthority(home.certificates(), clock, Validity.DEFAULT);
     authority.init(HostNames.LOCAL, false);
-    write(home.job(), ConfigReader.toYaml(job));
+    write(
+        home.job(),
+        ConfigReader.toYaml(
+            NamedSites.among(
+                job, home.sites, LoggerFactory.getLogger(FederationHome.class)::warn)));
 
     Map<String, Object> coordinator = new LinkedHashMap<>();
     coordinator.put("listen", Map.of("host", "127.0.0.1", "port", port));

@@ -94,7 +94,26 @@ final class JobCommand extends Noun {
     }
 
     final int show(JobDetails job) {
-      return show(job, job.status(), (out, spec) -> JobTexts.details(out, job, spec.objective()));
+      return show(
+          job,
+          job.status(),
+          (out, spec) -> {
+            study(out, spec);
+            JobTexts.details(out, job, spec.objective());
+          });
+    }
+
+    private static void study(PrintWriter out, JobSpec job) {
+      BiConsumer<String, @Nullable String> line =
+          (key, text) -> {
+            if (text != null) {
+              out.println(key + ": " + OneLine.ofEach(text));
+            }
+          };
+      line.accept("purpose", job.purpose());
+      line.accept("reference", job.reference());
+      line.accept("data set", job.dataset());
+      line.accept("sites", job.sites() == null ? null : String.join(", ", job.sites()));
     }
 
     /** Sets a job going, and follows it if that is wanted. */

@@ -38,6 +38,16 @@ import picocli.CommandLine.Option;
 final class JobNewCommand extends Verb {
   private static final int SHOWN_REMARKS = 20;
 
+  private static final String STUDY_HINT =
+      """
+
+      # Optional. The sites' stewards read purpose and reference first.
+      # purpose: What this study is for
+      # reference: ethics vote 114
+      # dataset: notes           # default: each site's `data`
+      # sites: [north, south]    # default: all; then leave out round.cohort
+      """;
+
   @Option(
       names = "--from",
       description =
@@ -190,7 +200,7 @@ final class JobNewCommand extends Verb {
 
   private int write(String job, String reveals) throws IOException {
     LiveLine.finish();
-    NewOutput.text(out, out(), text -> text.write(job));
+    NewOutput.text(out, out(), text -> text.write(job + STUDY_HINT));
     if (out != null) {
       List<String> remarks = JobDraft.remarks(job);
       remarks.stream().limit(SHOWN_REMARKS).forEach(out()::println);

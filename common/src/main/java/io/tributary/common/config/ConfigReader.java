@@ -171,13 +171,20 @@ public final class ConfigReader {
       // Before the values are looked at: a mistyped key would otherwise be reported as a missing
       // one.
       refuseUnknownKeys(mapper, tree, wanted, "", faults);
-      T read = mapper.readValue(bytes, type);
-      ReadAs reading = type.getAnnotation(ReadAs.class);
-      if (reading == null) {
-        return read;
+      ReadAs readAs = type.getAnnotation(ReadAs.class);
+      if (readAs == null) {
+        return mapper.readValue(bytes, type);
       }
+      ReadAs.Reading reading = Kinds.create(readAs.value(), Map.of());
+      if (reading.complete(tree)) {
+        // A plain tree of YAML has lost how texts such as 007 were written.
+        JsonNode whole = yaml == null ? tree : YamlTree.read(bytes, source, type);
+        reading.complete(whole);
+        return readJson(whole.toString().getBytes(StandardCharsets.UTF_8), type, source);
+      }
+      T read = mapper.readValue(bytes, type);
       try {
-        return type.cast(Kinds.create(reading.value(), Map.of()).meant(read, tree));
+        return type.cast(reading.meant(read, tree));
       } catch (IllegalArgumentException e) {
         throw usage(source + ": " + e.getMessage(), e);
       }

@@ -23,5 +23,13 @@ public @interface ReadAs {
      * @throws IllegalArgumentException if the keys contradict each other
      */
     Object meant(Object read, JsonNode stated);
+
+    /**
+     * Adds the keys that follow from others, before the record is made. Returns whether it added
+     * any.
+     */
+    default boolean complete(JsonNode stated) {
+      return false;
+    }
   }
 }

@@ -1,5 +1,7 @@
 package io.tributary.common.job;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.AnalysisRules;
@@ -64,6 +66,19 @@ final class StudyKeys {
       }
     }
     return List.copyOf(names);
+  }
+
+  /**
+   * Gives a {@code round} without a cohort the number of the job's sites. Returns whether it did.
+   */
+  static boolean fillCohort(JsonNode job) {
+    if (job.hasNonNull("sites")
+        && job.get("round") instanceof ObjectNode round
+        && !round.hasNonNull("cohort")) {
+      round.put("cohort", Math.max(1, job.get("sites").size())); // a bad list gets its own error
+      return true;
+    }
+    return false;
   }
 
   static void checkSites(

@@ -52,6 +52,11 @@ public final class TaskJobs {
   /** A job that says {@code task} alone has the old defaults. */
   public record Reading() implements ReadAs.Reading {
     @Override
+    public boolean complete(JsonNode stated) {
+      return StudyKeys.fillCohort(stated);
+    }
+
+    @Override
     public Object meant(Object read, JsonNode stated) {
       if (stated.has(TASK)
           && stated.has(OBJECTIVE)

@@ -37,7 +37,7 @@ public final class OwnJobs {
     Require.that(
         own.model().personal() == null,
         "the attacks need the whole model, also with noise: leave model.personal out");
-    return own;
+    return Kinds.with(own, "sites", null); // the experiments make up their own sites
   }
 
   /** The usable rows of a table, as a job reads them; of a large one a sample. */

@@ -8,12 +8,14 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.Cluster;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.Liars;
+import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.Simulation;
@@ -39,6 +41,7 @@ public final class ScenarioRun {
   private final Path job;
   private final RunListener listener;
   private final ScenarioData data;
+  private final List<String> warnings = new ArrayList<>();
 
   public ScenarioRun(Scenario scenario, Path job, RunListener listener) {
     this.scenario = scenario;
@@ -93,6 +96,11 @@ public final class ScenarioRun {
     return resolve(out, workers, null);
   }
 
+  private void warn(String warning) {
+    warnings.add(warning);
+    listener.warning(warning);
+  }
+
   private void requireOptionsFit(ModelConfig model) {
     if (AnalysisState.isOne(model)) {
       Require.that(
@@ -115,9 +123,19 @@ public final class ScenarioRun {
       Path out, @Nullable Integer workers, @Nullable SimulatedData rows) throws IOException {
     int sites = data.sites();
     Partition partition = data.partition();
+    JobSpec stated = JobFiles.read(job, () -> sites);
+    if (stated.sites() != null) {
+      Require.range("--sites", sites, 1, Partition.MAX_SITES);
+      List<String> names =
+          (rows == null ? data.runningText() : rows)
+              .deal(stated, partition, sites, scenario.threads).keySet().stream()
+                  .map(SiteName::value)
+                  .toList();
+      stated = NamedSites.among(stated, names, this::warn);
+    }
     JobSpec fitted =
         SimulationRules.fit(
-            JobFiles.read(job, () -> sites),
+            stated,
             sites,
             scenario.dropout,
             scenario.seed,
@@ -164,14 +182,8 @@ public final class ScenarioRun {
     if (cluster.isEmpty()) {
       Workers.requireRoom(options.job(), options.workers());
     }
-    List<String> warnings = new ArrayList<>();
-    Map<String, List<String>> refusals =
-        AnalysisPreview.check(
-            options,
-            warning -> {
-              warnings.add(warning);
-              listener.warning(warning);
-            });
+
+    Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();

@@ -95,9 +95,7 @@ public final class AnalysisPreview {
     }
     shares
         .keySet()
-        .removeIf(
-            site ->
-                job.analysis().sites() != null && !job.analysis().sites().contains(site.value()));
+        .removeIf(site -> !job.namedSites().isEmpty() && !job.namedSites().contains(site.value()));
     int[] dealt = shares.values().stream().flatMapToInt(IntStream::of).sorted().toArray();
     AnalysisTableCheck.require(job, data.table(), dealt, warnings);
     shares.forEach((site, rows) -> refusals.put(site.value(), refusals(job, data.table(), rows)));

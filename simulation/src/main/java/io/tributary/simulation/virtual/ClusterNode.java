@@ -198,7 +198,8 @@ public final class ClusterNode implements Cluster.Node {
     this.threads = head.threads();
     this.precision = head.precision();
     SortedMap<SiteName, SimulatedData.Site> dealt =
-        data.deal(job, Partition.parse(head.partition()), head.sites(), threads);
+        NamedSites.asked(
+            job, data.deal(job, Partition.parse(head.partition()), head.sites(), threads));
     this.names = List.copyOf(dealt.keySet());
     this.sites = List.copyOf(dealt.values());
   }

@@ -113,6 +113,7 @@ public record SimulationOptions(
 
   /** Checks the bounds. */
   public SimulationOptions {
+    job = NamedSites.withoutDataset(job);
     try {
       Precision unusedButChecked = Precision.of("--precision", precision);
     } catch (IllegalArgumentException e) {

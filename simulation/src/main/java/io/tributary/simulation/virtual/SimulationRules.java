@@ -42,6 +42,9 @@ public final class SimulationRules {
     if (sites < 1 || sites > Partition.MAX_SITES) {
       throw usage("--sites is " + sites + " but must be 1 to " + Partition.MAX_SITES);
     }
+    if (job.sites() != null) {
+      sites = Math.min(sites, job.sites().size());
+    }
     if (job.analysis() != null) {
       if (rounds != null
           || (cohort != null && cohort != sites)
@@ -88,7 +91,7 @@ public final class SimulationRules {
    * Nobody could resume a paused simulation, so a site that drops out is asked until it answers.
    */
   private static JobSpec fitAnalysis(JobSpec job, int sites, double dropout, long seed) {
-    int all = job.analysis().sites() == null ? sites : job.round().cohort();
+    int all = job.namedSites().isEmpty() ? sites : job.round().cohort();
     try {
       RoundRules rules = job.round().withCohort(all, all);
       return job.with(

@@ -44,8 +44,29 @@ public final class JobChanges {
       }
     }
     change(tree, "--set", set);
+    if (set.containsKey("sites") && !set.containsKey("round") && !set.containsKey("round.cohort")) {
+      followSites(job, tree, set.containsKey("round.quorum"));
+    }
     return ConfigReader.readJson(
         tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, "the cloned job");
+  }
+
+  /**
+   * A stored job states its cohort. One that stood for all sites, or is too large now, follows the
+   * new list.
+   */
+  private static void followSites(JobSpec before, ObjectNode clone, boolean quorumIsSet) {
+    int sites = clone.path("sites").size();
+    int cohort = before.round().cohort();
+    boolean tookAll = before.analysis() != null || cohort == before.namedSites().size();
+    if (sites > 0
+        && (tookAll || cohort > sites)
+        && clone.get("round") instanceof ObjectNode round) {
+      round.put("cohort", sites);
+      if (!quorumIsSet && before.round().quorum() >= Math.min(cohort, sites)) {
+        round.put("quorum", sites);
+      }
+    }
   }
 
   /**

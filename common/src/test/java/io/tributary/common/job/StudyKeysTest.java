@@ -1,0 +1,86 @@
+package io.tributary.common.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.common.config.UserErrorException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StudyKeysTest {
+  private static JobSpec job(String keys) {
+    return JobSpec.fromYaml(
+        "{name: j, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 0.1, batch-size: 1, steps: 1}, "
+            + keys
+            + "}");
+  }
+
+  @Test
+  void keysThatAreNotStatedAreNotInTheDigest() {
+    assertThat(new String(job("round: {cohort: 2}").toJson(), StandardCharsets.UTF_8))
+        .doesNotContain("\"dataset\"", "\"sites\"", "\"purpose\"", "\"reference\"");
+  }
+
+  @Test
+  void theOrderOfSitesDoesNotChangeTheDigest() {
+    assertThat(job("sites: [b, a]").toJson()).isEqualTo(job("sites: [a, b]").toJson());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "seed: 0 | 3 | 3",
+        "round: {} | 3 | 3",
+        "round: {quorum: 2} | 3 | 2",
+        "round: {cohort: 2} | 2 | 2"
+      })
+  void theCohortIsTheNumberOfSitesUnlessStated(String keys, int cohort, int quorum) {
+    assertThat(job("sites: [a, b, c], " + keys).round())
+        .isEqualTo(RoundRules.builder().cohort(cohort).quorum(quorum).build());
+  }
+
+  @Test
+  void textsStayAsTheyWereWrittenButOnOneLine() {
+    JobSpec job =
+        job(
+            "sites: [007, no], dataset: 010, reference: 1.10, purpose: \" Größe\\n und Alter \", round: {quorum: 1}");
+    assertThat(job.sites()).containsExactly("007", "no");
+    assertThat(List.of(job.dataset(), job.reference(), job.purpose()))
+        .containsExactly("010", "1.10", "Größe und Alter");
+    assertThat(JobSpec.fromJson(job.toJson())).isEqualTo(job);
+  }
+
+  @Test
+  void aTextHasAtMostTwoThousandCharacters() {
+    assertThat(StudyKeys.text("purpose", "x".repeat(2_000))).hasSize(2_000);
+    assertThatThrownBy(() -> StudyKeys.text("purpose", "x".repeat(2_001)))
+        .hasMessageContaining("length of purpose");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "sites: [], round: {} | sites is empty",
+        "sites: [a, a] | names a twice",
+        "sites: [North] | sites has",
+        "sites: [a, null] | sites",
+        "sites: a, round: {} | sites",
+        "sites: [a], round: {cohort: 2} | sites names 1",
+        "sites: [a], round: {quorum: 2} | round.quorum is 2",
+        "sites: [a], dataset: ../x | dataset is",
+        "sites: [a], purpose: \" \" | length of purpose",
+        "sites: [a], reference: \"a\\eb\" | control character",
+        "sites: [a], purpose: \"a\\u202eb\" | control character",
+        "sites: [a, b, c], privacy: {masked: true, members: [a, b, d]} | choose the members among"
+      })
+  void aBadKeyIsRefusedByName(String keys, String message) {
+    assertThatThrownBy(() -> job(keys))
+        .isInstanceOf(UserErrorException.class)
+        .hasMessageContaining(message);
+  }
+}

@@ -1,0 +1,74 @@
+package io.tributary.simulation.virtual;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.tls.SiteName;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/** Fits a job that was written for a real federation to the sites on this machine. */
+@NullMarked
+public final class NamedSites {
+  private NamedSites() {}
+
+  /** The job without its data set, and without its {@code sites} unless all of them are here. */
+  public static JobSpec among(JobSpec job, List<String> here, Consumer<String> notes) {
+    List<String> missing = missing(job, here);
+    if (missing.isEmpty()) {
+      return withoutDataset(job);
+    }
+    notes.accept(
+        "the job's `sites` is set aside, because no site here is called %s: any of the %s sites may take part"
+            .formatted(OneLine.of(String.join(", ", missing)), here.size()));
+    Map<String, Object> keys = Kinds.parameters(withoutDataset(job));
+    keys.remove("sites");
+    if (job.analysis() != null && job.analysis().sites() != null) {
+      keys.put("analysis", Kinds.with(job.analysis(), "sites", null));
+    }
+    List<String> members = job.privacy() == null ? null : job.privacy().members();
+    if (members != null && !here.containsAll(members)) {
+      keys.put(
+          "privacy",
+          Kinds.with(
+              job.privacy(),
+              "members",
+              here.size() < members.size() ? null : here.subList(0, members.size())));
+    }
+    return Kinds.create(JobSpec.class, keys);
+  }
+
+  /** A simulated site has one data set, whatever the real ones call theirs. */
+  static JobSpec withoutDataset(JobSpec job) {
+    return job.dataset() == null ? job : Kinds.with(job, "dataset", null);
+  }
+
+  /** Those of the dealt sites that the job asks. The data of the others need not suit it. */
+  static <T> SortedMap<SiteName, T> asked(JobSpec job, SortedMap<SiteName, T> dealt) {
+    if (job.sites() == null) {
+      return dealt;
+    }
+    List<String> missing = missing(job, dealt.keySet().stream().map(SiteName::value).toList());
+    if (!missing.isEmpty()) {
+      throw UserErrorException.usage(
+          "sites names %s, which are not simulated: leave them out".formatted(missing));
+    }
+    SortedMap<SiteName, T> asked = new TreeMap<>(dealt);
+    asked.keySet().retainAll(job.sites().stream().map(SiteName::new).collect(Collectors.toSet()));
+    return asked;
+  }
+
+  private static List<String> missing(JobSpec job, List<String> here) {
+    Set<String> names = Set.copyOf(here);
+    return job.sites() == null
+        ? List.of()
+        : job.sites().stream().filter(site -> !names.contains(site)).toList();
+  }
+}
