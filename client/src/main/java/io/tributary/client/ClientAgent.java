@@ -10,6 +10,7 @@ import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.page.BorrowedTrainer;
 import io.tributary.client.internal.page.SitePage;
 import io.tributary.client.internal.task.TaskRunner;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
@@ -110,6 +111,7 @@ public final class ClientAgent implements AutoCloseable {
                   options.untilDone(),
                   options.jitterSeed(),
                   config.privacy()),
+              SiteDatasets.of(config),
               trainer,
               home.home(),
               new ClientPorts(

@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.netty.buffer.ByteBuf;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.connection.ReconnectBackoff;
+import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.LogFollower;
@@ -13,6 +14,7 @@ import io.tributary.client.internal.storage.HomeStorage;
 import io.tributary.client.internal.task.ClientTask;
 import io.tributary.client.internal.task.ClientTasks;
 import io.tributary.client.internal.task.TaskAdmission;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.random.CounterRandom;
@@ -26,6 +28,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnectException;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.Farewell;
@@ -119,32 +122,38 @@ public final class ClientCore {
 
   private ClientCore(
       SiteSetup setup,
+      SiteDatasets datasets,
       LocalTrainer trainer,
       ClientStorage storage,
       ClientPorts ports,
       Path home,
       Audit audit) {
-    this.consent = new SiteConsent(setup.policy(), home, audit, ports.clock());
+    TaskAdmission admission =
+        new TaskAdmission(
+            setup,
+            datasets,
+            trainer,
+            config -> SiteTrainers.need(trainer, config),
+            storage,
+            new AnalysisHistory(home, audit),
+            ports.clock());
+    this.consent = new SiteConsent(datasets, admission, home, audit, ports.clock());
     this.setup = setup;
     this.ports = ports;
     this.storage = storage;
     this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);
-    this.finished = storage.finishedModels(setup.policy(), trainer);
+    this.finished = storage.finishedModels(datasets, trainer);
     this.tasks =
         new ClientTasks(
             setup,
             trainer,
-            new TaskAdmission(
-                setup,
-                trainer,
-                config -> SiteTrainers.need(trainer, config),
-                storage,
-                new AnalysisHistory(home, setup.policy(), audit)),
+            admission,
             storage,
             ports,
             this::execute,
             this::reached,
-            consent);
+            consent,
+            new JobMeter(datasets, home, ports.clock()));
     // Sites that share a seed would come back together; their names and clocks set them apart.
     this.backoff =
         new ReconnectBackoff(
@@ -165,11 +174,16 @@ public final class ClientCore {
    */
   public static ClientCore open(
       SiteSetup setup, LocalTrainer trainer, Path home, ClientPorts ports) {
-    return open(setup, trainer, home, ports, Audit.NONE);
+    return open(setup, SiteDatasets.single(setup.policy()), trainer, home, ports, Audit.NONE);
   }
 
   static ClientCore open(
-      SiteSetup setup, LocalTrainer trainer, Path home, ClientPorts ports, Audit audit) {
+      SiteSetup setup,
+      SiteDatasets datasets,
+      LocalTrainer trainer,
+      Path home,
+      ClientPorts ports,
+      Audit audit) {
     HomeStorage storage =
         new HomeStorage(
             SiteHome.open(home),
@@ -178,13 +192,20 @@ public final class ClientCore {
             ports.verifier(),
             ports.clock(),
             setup.budget());
-    return new ClientCore(setup, trainer, storage, ports, home, audit);
+    return new ClientCore(setup, datasets, trainer, storage, ports, home, audit);
   }
 
   /** Stands ready with a memory that other clients of this process share. */
   public static ClientCore open(
       SiteSetup setup, LocalTrainer trainer, SharedMemory memory, ClientPorts ports) {
-    return new ClientCore(setup, trainer, memory.storage(), ports, null, Audit.NONE);
+    return new ClientCore(
+        setup,
+        SiteDatasets.single(setup.policy()),
+        trainer,
+        memory.storage(),
+        ports,
+        null,
+        Audit.NONE);
   }
 
   /** Connects and goes on until {@link #ending} is complete. Once. */
@@ -406,9 +427,11 @@ public final class ClientCore {
   }
 
   private void endIfBudgetRefuses() {
+    if (!setup.untilDone()) {
+      return;
+    }
     tasks
         .refusalByBudget()
-        .filter(any -> setup.untilDone())
         .ifPresent(
             why ->
                 end(
@@ -418,6 +441,7 @@ public final class ClientCore {
   }
 
   private void checkWaits() {
+    tasks.lookAgain();
     endIfBudgetRefuses(); // an offer that waited for its base model is answered later
 
     tasks.masks.ifPresent(SiteMasks::sweep);
@@ -437,10 +461,13 @@ public final class ClientCore {
         farewell.getCompleted()
             ? "completed"
             : farewell.getReason().startsWith("stopped") ? "stopped" : "failed",
-        farewell.getReason());
-    tasks.jobEnded(farewell.getRunId(), over.message(), farewell.getCompleted());
-    tasks.masks.ifPresent(masks -> masks.ended(farewell.getRunId()));
-    tasks.tidy(false);
+        farewell.getReason(),
+        farewell.getMayResume());
+    if (!farewell.getMayResume()) {
+      tasks.jobEnded(farewell.getRunId(), over.message(), farewell.getCompleted());
+      tasks.masks.ifPresent(masks -> masks.ended(farewell.getRunId()));
+      tasks.tidy(false);
+    }
     if (farewell.hasModel()) {
       finished.ifPresent(models -> models.completed(farewell.getModel(), this::send));
     }
@@ -537,7 +564,7 @@ public final class ClientCore {
     @Override
     public List<String> capabilities() {
       return Caller.KNOWN.stream()
-          .filter(each -> !each.equals(Caller.ANSWERS))
+          .filter(each -> !storage.isSimulated() || !each.equals(Caller.ANSWERS))
           .filter(each -> consent.isAsked() || !each.equals(Caller.CONSENT))
           .toList();
     }
@@ -600,9 +627,11 @@ public final class ClientCore {
           endIfBudgetRefuses();
         }
         case JOB_NEWS -> {
-          consent.heard(message.getJobNews());
-          tasks.reconsider();
+          tasks.heard(message.getJobNews());
+          endIfBudgetRefuses();
         }
+        case CATALOGUE_REQUEST ->
+            send(Envelope.newBuilder().setCatalogue(Catalogue.getDefaultInstance()).build());
         case PRIVATE_RELEASES -> restores.compare(message.getPrivateReleases());
         case BASE_OFFER -> tasks.baseOffered(message.getBaseOffer());
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());

@@ -97,7 +97,7 @@ public final class SharedMemory implements ClientStorage {
     try {
       SpendAccount account = new MemoryStorage(null).account(site);
       PrivateTerms terms = account.terms(job, () -> trainer.records(job));
-      account.check(terms);
+      account.check(null, 0, terms);
       return new UpdateTerms(terms, WireLimits.DEFAULT).plan();
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);

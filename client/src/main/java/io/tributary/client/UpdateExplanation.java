@@ -266,7 +266,7 @@ public record UpdateExplanation(
       JobSpec job,
       WireLimits limits) {
     SitePolicy policy = config.policy();
-    AnalysisHistory history = new AnalysisHistory(config.homePath(), policy, Audit.NONE);
+    AnalysisHistory history = new AnalysisHistory(config.homePath(), Audit.NONE);
     PolicyChecks.objectionToModel(policy, job)
         .ifPresent(
             why -> {

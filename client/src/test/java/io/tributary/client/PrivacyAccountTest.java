@@ -17,6 +17,7 @@ import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.task.ClientTraining;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
@@ -100,10 +101,12 @@ class PrivacyAccountTest {
     TaskOrder order =
         new TaskAdmission(
                 setup,
+                SiteDatasets.single(setup.policy()),
                 trainer,
                 config -> SiteTrainers.need(trainer, config),
                 storage,
-                AnalysisHistory.NONE)
+                AnalysisHistory.NONE,
+                Clock.systemUTC())
             .admit(task, job.toJson(), manifest, held);
     ModelDownload download = new MemoryStorage(null).receive(manifest, false, () -> {});
     download.accept(0, Unpooled.wrappedBuffer(bytes));
@@ -116,7 +119,13 @@ class PrivacyAccountTest {
           public void checkNotCancelled() {}
         };
     ClientTraining training =
-        new ClientTraining(SITE, trainer, storage, crash, SitePolicy.DEFAULT, AnalysisHistory.NONE);
+        new ClientTraining(
+            SITE,
+            trainer,
+            storage,
+            crash,
+            SiteDatasets.single(SitePolicy.DEFAULT),
+            AnalysisHistory.NONE);
     return task.kind() == TaskId.Kind.TRAIN
         ? training.train(order, download, control)
         : training.evaluate(order, download, control);

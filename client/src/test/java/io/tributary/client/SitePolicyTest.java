@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.QuietHours;
-import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.task.TaskAdmission;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskControl;
-import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
@@ -119,8 +119,10 @@ class SitePolicyTest {
             null);
     Callable<String> fortyMinutes =
         () ->
-            new SiteConsent(
-                    policy("max-hours: 1"), directory, Audit.NONE, time.withZone(ZoneOffset.UTC))
+            new JobMeter(
+                    SiteDatasets.single(policy("max-hours: 1")),
+                    directory,
+                    time.withZone(ZoneOffset.UTC))
                 .metered(
                     order,
                     control -> {

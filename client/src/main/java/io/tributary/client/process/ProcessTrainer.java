@@ -1,5 +1,6 @@
 package io.tributary.client.process;
 
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -12,10 +13,12 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -30,11 +33,11 @@ import org.slf4j.LoggerFactory;
  *                 └──────────┴────────────┴────────────────┴──► killed ──► (none), with a wait
  * </pre>
  *
- * <p>The process starts with the first plan and stays for the tasks after it, one at a time. It is
- * trusted with the site's data, as the site's owner chose it, but not to be well: it may hang, die,
- * flood or lie, and then it is killed with all that it started, the task is refused, and the next
- * task starts another. What it says goes to this site's log; a coordinator hears which bound was
- * broken, and what the process itself gives as the reason of a refusal.
+ * <p>The process starts with the first plan and stays for the tasks after it, one at a time, until
+ * a new job begins. It is trusted with the site's data, as the site's owner chose it, but not to be
+ * well: it may hang, die, flood or lie, and then it is killed with all that it started, the task is
+ * refused, and the next task starts another. What it says goes to this site's log; a coordinator
+ * hears which bound was broken, and what the process itself gives as the reason of a refusal.
  */
 public final class ProcessTrainer implements LocalTrainer {
   /** The version of the protocol. */
@@ -47,6 +50,10 @@ public final class ProcessTrainer implements LocalTrainer {
   private static final long TICK_MILLIS = 20;
   private static final long MEMORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long LEAVE_MILLIS = 1_000;
+  private static final String BUSY = "this site's trainer is at another task";
+
+  /** A process that was started to answer a job so recently also does its first task. */
+  private static final long JUST_STARTED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final String name; // null: by its program or site
   private final ProgramFile program;
@@ -61,6 +68,8 @@ public final class ProcessTrainer implements LocalTrainer {
   // Of whoever holds the turn.
   private final Restarts restarts = new Restarts();
   private JobSpec planned;
+  private JobSpec startedFor; // null once the process has refused or done a task
+  private long startedNanos;
   private LocalPlan plan;
   private Site site; // null at a real site
   private Batches batches; // null unless the site sends them
@@ -76,6 +85,7 @@ public final class ProcessTrainer implements LocalTrainer {
 
   private volatile Child child; // null when there is none
   private volatile boolean closed;
+  private volatile JobSpec reloadFor;
 
   /**
    * A trainer that starts nothing yet.
@@ -115,16 +125,50 @@ public final class ProcessTrainer implements LocalTrainer {
   public LocalPlan plan(JobSpec job) {
     try {
       if (!turn.tryLock(limits.cancelMillis() + LEAVE_MILLIS, TimeUnit.MILLISECONDS)) {
-        throw new TaskRefusedException("this site's trainer is at another task");
+        throw new TaskRefusedException(BUSY, Outlook.PASSING.cause(null));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new TaskRefusedException("this site is stopping", e);
+      throw new TaskRefusedException("this site is stopping", Outlook.PASSING.cause(e));
     }
     try {
-      return planned(job, Unhurried.CONTROL);
+      leaveIfStale(job);
+      boolean starts = child == null;
+      startedFor = null;
+      LocalPlan made = planned(job, Unhurried.CONTROL);
+      if (starts) {
+        startedFor = job;
+        startedNanos = nanoTime.getAsLong();
+      }
+      return made;
     } finally {
       turn.unlock();
+    }
+  }
+
+  /** {@inheritDoc} A process may have read its data when it started, so the job gets a new one. */
+  @Override
+  public void reload(JobSpec job) {
+    reloadFor = job;
+  }
+
+  @Override
+  public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+    if (turn.isLocked()) {
+      throw new TaskRefusedException(BUSY, Outlook.PASSING.cause(null));
+    }
+    return LocalTrainer.super.check(job, policy);
+  }
+
+  private void leaveIfStale(JobSpec job) {
+    if (!job.equals(reloadFor)) {
+      return;
+    }
+    reloadFor = null;
+    if (child != null
+        && !(job.equals(startedFor) && nanoTime.getAsLong() - startedNanos < JUST_STARTED_NANOS)) {
+      child.leave(LEAVE_MILLIS);
+      forget();
     }
   }
 
@@ -255,6 +299,7 @@ public final class ProcessTrainer implements LocalTrainer {
       throw new TaskCancelledException("a task of a process");
     }
     try {
+      startedFor = null;
       R result = guarded(work);
       restarts.succeeded();
       return result;
@@ -343,13 +388,14 @@ public final class ProcessTrainer implements LocalTrainer {
       throw failed("ended between two tasks", "its process is gone", null);
     }
     if (closed) {
-      throw new TaskRefusedException("this site is stopping");
+      throw new TaskRefusedException("this site is stopping", Outlook.PASSING.cause(null));
     }
     long wait = restarts.waitMillis(nanoTime.getAsLong());
     if (wait > 0) {
       throw new TaskRefusedException(
           "this site's trainer failed %s times in a row: it starts again in %s ms at the earliest"
-              .formatted(restarts.failures(), wait));
+              .formatted(restarts.failures(), wait),
+          Outlook.PASSING.cause(null));
     }
     DurableFiles.createOwnerOnlyDirectories(exchange);
     try {
@@ -500,7 +546,8 @@ public final class ProcessTrainer implements LocalTrainer {
         publicReason,
         detail,
         ended == null ? "it never started" : ended.obituary());
-    return new TaskRefusedException("this site's trainer " + publicReason, cause);
+    return new TaskRefusedException(
+        "this site's trainer " + publicReason, Outlook.PASSING.cause(cause));
   }
 
   private void kill() {

@@ -33,6 +33,15 @@ public interface LocalTrainer extends AutoCloseable {
   LocalPlan plan(JobSpec job);
 
   /**
+   * Says that a new run of this job is about to be checked or planned. A trainer that keeps rows in
+   * memory must not let it use any that have left their source since. A task of another job may run
+   * meanwhile.
+   *
+   * @throws TaskRefusedException if the source cannot be read now
+   */
+  default void reload(JobSpec job) {}
+
+  /**
    * Trains from the task's weights, with optimizer state starting at zero, in batches drawn from
    * {@link TrainingTask#batchSeed()} alone.
    *

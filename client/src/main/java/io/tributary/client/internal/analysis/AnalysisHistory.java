@@ -1,9 +1,10 @@
 package io.tributary.client.internal.analysis;
 
-import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.analysis.StateCodec;
 import io.tributary.common.audit.Audit;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,8 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AnalysisHistory {
   /** That of a simulated site, which remembers nothing. */
-  public static final AnalysisHistory NONE =
-      new AnalysisHistory(null, SitePolicy.DEFAULT, Audit.NONE);
+  public static final AnalysisHistory NONE = new AnalysisHistory(null, Audit.NONE);
 
   /** Begins the caveat that a steward reads. */
   public static final String WARNING = "WARNING about this job: ";
@@ -40,14 +41,14 @@ public final class AnalysisHistory {
   private static final Logger LOG = LoggerFactory.getLogger(AnalysisHistory.class);
 
   private final @Nullable Path directory;
-  private final SitePolicy policy;
+
   private final Audit audit;
-  private @Nullable String lastTold;
+  private final Set<String> told = RecentKeys.set(); // runs
 
   /** The home is null in a simulation. */
-  public AnalysisHistory(@Nullable Path home, SitePolicy policy, Audit audit) {
+  public AnalysisHistory(@Nullable Path home, Audit audit) {
     this.directory = home == null ? null : home.resolve("used-rows");
-    this.policy = policy;
+
     this.audit = audit;
   }
 
@@ -65,7 +66,7 @@ public final class AnalysisHistory {
         Optional<String> difference =
             file.toString().endsWith(DurableFiles.TEMPORARY_SUFFIX)
                 ? Optional.empty()
-                : rows.smallDifference(read(file), policy.leastCell());
+                : rows.smallDifference(read(file), analysis.policy().leastCell());
         if (difference.isPresent()) {
           return Optional.of(
               "%s of the analysis %s, which this site has answered. The two results together can expose those patients"
@@ -89,28 +90,37 @@ public final class AnalysisHistory {
     }
   }
 
-  private boolean refuses() {
-    return Boolean.TRUE.equals(policy.refuseSimilarRows());
+  private static boolean refuses(SiteAnalysis<?> analysis) {
+    return Boolean.TRUE.equals(analysis.policy().refuseSimilarRows());
   }
 
   /** Why the policy refuses an analysis after those that were answered, if it does. */
   public Optional<String> refusal(SiteAnalysis<?> analysis) {
-    return refuses() ? warning(analysis).map(any -> REFUSAL) : Optional.empty();
+    return refuses(analysis) ? warning(analysis).map(any -> REFUSAL) : Optional.empty();
+  }
+
+  /** The same for a run, whose refusal the site's people are told of. */
+  synchronized Optional<String> declining(String run, SiteAnalysis<?> analysis) {
+    Optional<String> warning = refuses(analysis) ? warning(analysis) : Optional.empty();
+    warning.ifPresent(found -> tell(run, analysis, found));
+    return warning.map(any -> REFUSAL);
+  }
+
+  /** Whether this site has begun to answer a run. */
+  public boolean has(String run) {
+    return directory != null && Files.exists(directory.resolve(run));
   }
 
   /** Compares a task's rows, tells of a finding, and in round 1 remembers them. */
   synchronized void admit(TaskOrder order, SiteAnalysis<?> analysis) throws IOException {
     String run = order.id().runId();
-    if (directory == null || Files.exists(directory.resolve(run))) {
+    if (directory == null || has(run)) {
       return;
     }
     Optional<String> warning = warning(analysis);
-    if (warning.isPresent() && !run.equals(lastTold)) {
-      tell(order.terms().job().name(), warning.get());
-      lastTold = run;
-    }
-    if (warning.isPresent() && refuses()) {
-      throw new TaskRefusedException(REFUSAL);
+    warning.ifPresent(found -> tell(run, analysis, found));
+    if (warning.isPresent() && refuses(analysis)) {
+      throw new TaskRefusedException(REFUSAL, Outlook.LASTING.cause(null));
     }
     if (order.id().round() > 0) {
       DurableFiles.createOwnerOnlyDirectories(directory);
@@ -122,15 +132,22 @@ public final class AnalysisHistory {
     }
   }
 
-  private void tell(String job, String warning) {
+  private void tell(String run, SiteAnalysis<?> analysis, String warning) {
+    if (!told.add(run)) {
+      return;
+    }
+    String job = analysis.job().name();
     String message =
         "Job %s is %s: %s"
             .formatted(
                 job,
-                refuses() ? "refused" : "taken, since policy.refuse-similar-rows is not set",
+                refuses(analysis)
+                    ? "refused"
+                    : "taken, since policy.refuse-similar-rows is not set",
                 warning);
     LOG.warn("{}", message);
-    audit.require("site", SIMILAR_ROWS, "name", job, "refused", refuses(), "reason", warning);
+    audit.require(
+        "site", SIMILAR_ROWS, "name", job, "refused", refuses(analysis), "reason", warning);
     audit.event(SIMILAR_ROWS, job, message);
   }
 }

@@ -54,7 +54,7 @@ public record FrozenRows(long rows, boolean masked, int sites, List<String> name
             rows,
             job.masksUpdates(),
             job.round().cohort(),
-            members == null ? job.analysis().sites() : members);
+            members == null && !job.namedSites().isEmpty() ? job.namedSites() : members);
     DurableFiles.createOwnerOnlyDirectories(directory);
     for (Path other : SiteHome.newestFirst(directory, "*")) {
       String run = other.getFileName().toString();

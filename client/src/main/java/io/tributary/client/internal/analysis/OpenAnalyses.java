@@ -1,6 +1,7 @@
 package io.tributary.client.internal.analysis;
 
 import io.tributary.client.SitePolicy;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.job.JobSpec;
@@ -14,7 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * touch them.
  */
 public final class OpenAnalyses {
-  private static final int MAX_OPEN = 2;
+  /** Analyses that wait keep their rows while others run, within this share of the heap. */
+  private static final double MAX_HEAP_SHARE = 0.1;
+
+  private static final int MAX_OPEN = 256;
 
   /**
    * Keeps the fingerprint of a run's rows, and refuses other rows later: see {@link FrozenRows}.
@@ -26,25 +30,28 @@ public final class OpenAnalyses {
   private record Key(String run, Digest job) {}
 
   private final LocalTrainer trainer;
-  private final SitePolicy policy;
+  private final SiteDatasets datasets;
   private final RowFreezer freezer;
   private final AnalysisHistory history;
   private final Map<Key, SiteAnalysis<?>> open = new ConcurrentHashMap<>();
 
   public OpenAnalyses(
-      LocalTrainer trainer, SitePolicy policy, RowFreezer freezer, AnalysisHistory history) {
+      LocalTrainer trainer, SiteDatasets datasets, RowFreezer freezer, AnalysisHistory history) {
     this.history = history;
     this.trainer = trainer;
-    this.policy = policy;
+    this.datasets = datasets;
     this.freezer = freezer;
   }
 
   /** The analysis of a task, if its rows keep to the rules and are those of its first round. */
   public SiteAnalysis<?> of(TaskOrder order) throws IOException {
     Key key = new Key(order.id().runId(), order.jobDigest());
+    SitePolicy policy = datasets.policyFor(order.terms().job());
     SiteAnalysis<?> analysis = open.remove(key);
     if (analysis == null) {
-      if (open.size() >= MAX_OPEN) {
+      long bytes = open.values().stream().mapToLong(SiteAnalysis::bytes).sum();
+      if (open.size() >= MAX_OPEN
+          || (open.size() > 1 && bytes > MAX_HEAP_SHARE * Runtime.getRuntime().maxMemory())) {
         open.clear();
       }
       JobSpec job = order.terms().job();

@@ -24,6 +24,7 @@ import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,7 @@ public final class SiteAnalysis<S> {
   private static final Logger LOG = LoggerFactory.getLogger(SiteAnalysis.class);
 
   private final JobSpec job;
+  private final SitePolicy policy;
   private final Analysis<S> analysis;
   private final Analysis.Site<S> site;
   private final List<Verdict> verdicts;
@@ -43,6 +45,7 @@ public final class SiteAnalysis<S> {
 
   private SiteAnalysis(JobSpec job, SitePolicy policy, Analysis<S> analysis, SiteRows rows) {
     this.job = job;
+    this.policy = policy;
     this.rows = rows;
     this.analysis = analysis;
     site = analysis.at(rows);
@@ -76,16 +79,19 @@ public final class SiteAnalysis<S> {
         new SiteRows(job.analysis(), columns.values()));
   }
 
-  /** The answer to {@code job check}. */
+  /** The answer to {@code job check}, for which the run is null, or to a run that is announced. */
   public static SiteCheck check(
-      JobSpec job, SitePolicy policy, LocalTrainer trainer, AnalysisHistory history) {
+      @Nullable String run,
+      JobSpec job,
+      SitePolicy policy,
+      LocalTrainer trainer,
+      AnalysisHistory history) {
     TableColumns columns = read(job, trainer);
     SiteCheck found = columns.check();
     if (found.refusal() == null) {
       SiteAnalysis<?> analysis = open(job, policy, columns);
       analysis.requireRules();
-      history
-          .refusal(analysis)
+      (run == null ? history.refusal(analysis) : history.declining(run, analysis))
           .ifPresent(
               why -> {
                 throw new TaskRefusedException(why);
@@ -96,6 +102,19 @@ public final class SiteAnalysis<S> {
 
   public List<Verdict> verdicts() {
     return verdicts;
+  }
+
+  JobSpec job() {
+    return job;
+  }
+
+  SitePolicy policy() {
+    return policy;
+  }
+
+  /** About how much memory its rows take. */
+  long bytes() {
+    return (long) Double.BYTES * rows.count() * job.analysis().columnNames().size();
   }
 
   long fingerprint() {

@@ -69,10 +69,6 @@ public final class ApprovalFiles {
     }
   }
 
-  void ask(JobSpec job, String digest, byte[] json) throws IOException {
-    ask(job, digest, json, "");
-  }
-
   /**
    * Lays a job before the steward, and calls him, once.
    *

@@ -1,19 +1,15 @@
 package io.tributary.client.internal.consent;
 
 import io.tributary.client.SitePolicy;
-import io.tributary.client.TaskExecutor;
-import io.tributary.client.internal.home.SiteHome;
-import io.tributary.client.internal.terms.TaskOrder;
-import io.tributary.client.train.TaskCancelledException;
-import io.tributary.client.train.TaskControl;
-import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.data.internal.files.FileChanges;
+import io.tributary.client.internal.consent.JobExaminer.Finding;
+import io.tributary.client.internal.consent.JobExaminer.Kind;
+import io.tributary.client.internal.terms.RecentKeys;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.config.BoundedFile;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.ProtocolException;
@@ -22,24 +18,23 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.Verdict;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a site's policy that changes with time: its steward's decisions, its quiet hours, and
- * what each job has used up. It tells the coordinator, so that no round fails for it, and holds
- * whether or not the coordinator listens. On the agent's thread, but for metered work.
+ * A site's answer to each job: whether it could run here, what the steward says, and the quiet
+ * hours. It tells the coordinator, so that no round fails for it, and holds whether or not the
+ * coordinator listens. On the agent's thread.
  */
 public final class SiteConsent {
   private static final Logger LOG = LoggerFactory.getLogger(SiteConsent.class);
@@ -47,8 +42,10 @@ public final class SiteConsent {
   /** How soon a decision is noticed. */
   public static final long LOOK_MILLIS = 200;
 
-  private static final int MAX_RUNS = 64;
-  private static final double HOUR_MILLIS = 3_600_000;
+  private static final int MAX_RUNS = RecentKeys.MAX_KEYS;
+  private static final long MAX_JOB_BYTES = 64 << 20;
+  private static final String WITHHELD =
+      "this site's data cannot serve the job. The reason is in the site's log, and does not leave without its steward";
 
   /** Why a site takes a job's tasks now, or does not. */
   public record Answer(Verdict verdict, String reason) {
@@ -57,59 +54,74 @@ public final class SiteConsent {
     }
   }
 
-  /** Of one job, over all its runs: {@code jobs/DIGEST.used}. */
-  record Used(long updates, long millis) {}
-
-  /** A job that the coordinator has announced on this connection. */
-  private static final class Run {
-    Digest job;
-    Optional<String> objection;
-    Answer told;
-  }
-
-  private final SitePolicy policy;
-  private final Path home;
+  private final SiteDatasets datasets;
+  private final JobExaminer examiner;
   private final ApprovalFiles approvals; // null if nobody is asked
   private final Audit audit;
   private final Clock clock;
-  private final Map<String, Run> runs = new HashMap<>();
-  private final Deque<String> ended = new ArrayDeque<>();
+  private final boolean asked;
+
+  // Of the connection of the moment.
+  private final Map<String, AnnouncedRun> runs = new LinkedHashMap<>();
+  private final Set<String> unfinished = RecentKeys.set();
+
+  private final Map<Digest, SitePolicy> policies = RecentKeys.map(); // by job
+  private final Map<String, String> ended = RecentKeys.map(); // the state, by run
+  private final Set<String> resumable = RecentKeys.set();
+  private final Set<String> declined = RecentKeys.set();
 
   /** The home is null in a simulation, whose policy needs none. */
-  public SiteConsent(SitePolicy policy, Path home, Audit audit, Clock clock) {
-    this.policy = policy;
-    this.home = home;
-    this.approvals =
-        policy.approval() == SitePolicy.Approval.STEWARD ? new ApprovalFiles(home, audit) : null;
+  public SiteConsent(
+      SiteDatasets datasets, JobExaminer examiner, Path home, Audit audit, Clock clock) {
+    this.datasets = datasets;
+    this.examiner = examiner;
+    this.approvals = datasets.hasSteward() ? new ApprovalFiles(home, audit) : null;
     this.audit = audit;
     this.clock = clock;
+    this.asked =
+        approvals != null || datasets.policies().anyMatch(policy -> policy.quietHours() != null);
   }
 
-  /** Whether the coordinator should ask before it offers. */
+  /** Whether a steward or the time of day has a say. */
   public boolean isAsked() {
-    return approvals != null || policy.quietHours() != null;
+    return asked;
   }
 
   public void disconnected() {
     runs.clear();
+    unfinished.clear();
+  }
+
+  /** The runs that the coordinator means to go on with by itself. */
+  public List<String> unfinishedRuns() {
+    return List.copyOf(unfinished);
   }
 
   public void heard(JobNews news) {
+    runs.remove(news.getRunId());
     if (!TaskId.isRunId(news.getRunId())
         || news.getJobDigest().size() != Digest.BYTES
-        || runs.size() >= MAX_RUNS) {
+        || runs.size() >= MAX_RUNS
+        || runs.values().stream().mapToLong(run -> run.json.length).sum() > MAX_JOB_BYTES) {
       throw new ProtocolException(
-          "job news need a run's id and a digest, of at most " + MAX_RUNS + " running jobs");
+          "job news need a run's id and a digest, of at most %d running jobs with %d bytes in all"
+              .formatted(MAX_RUNS, MAX_JOB_BYTES));
     }
-    runs.remove(news.getRunId());
+    boolean over = Set.of("completed", "failed", "stopped").contains(news.getState());
+    if (over || news.getState().equals("paused")) {
+      unfinished.remove(news.getRunId());
+    } else {
+      unfinished.add(news.getRunId());
+      ended.remove(news.getRunId());
+      resumable.remove(news.getRunId());
+    }
     if (!news.getJobJson().isEmpty()) {
-      Run run = new Run();
-      run.job = Digest.sha256(news.getJobJson().toByteArray());
-      run.objection = receive(run.job, news.getJobJson().toByteArray());
-      runs.put(news.getRunId(), run);
-      forgetDraftsOf(run.job);
-    } else if (Set.of("completed", "failed", "stopped").contains(news.getState())) {
-      ended(news.getRunId(), news.getState(), "");
+      AnnouncedRun run = new AnnouncedRun(news);
+      decide(run);
+      runs.put(run.id, run);
+      forgetDraftsOf(run.digest);
+    } else if (over) {
+      reportEnd(news.getRunId(), news.getState(), "");
       try {
         if (approvals != null) {
           approvals.forgetUnread(Digest.of(news.getJobDigest().toByteArray()).hex());
@@ -130,45 +142,146 @@ public final class SiteConsent {
     }
   }
 
+  /**
+   * The coordinator has taken leave of a run. If it may be resumed, its final end is reported too.
+   */
+  public void ended(String run, String state, String reason, boolean mayResume) {
+    if (!TaskId.isRunId(run)) {
+      return;
+    }
+    runs.remove(run);
+    unfinished.remove(run);
+    if (mayResume) {
+      resumable.add(run);
+    } else if (resumable.remove(run)) {
+      ended.remove(run);
+    }
+    reportEnd(run, state, reason);
+  }
+
   /** Calls a person once, however often the end is told. */
-  public void ended(String run, String state, String reason) {
-    if (TaskId.isRunId(run) && !ended.contains(run)) {
-      ended.addFirst(run);
-      if (ended.size() > MAX_RUNS) {
-        ended.removeLast();
-      }
-      String name = run.replaceFirst("\\.[^.]*$", "");
+  private void reportEnd(String run, String state, String reason) {
+    String before = ended.put(run, state);
+    if (before == null || (!before.equals(state) && resumable.remove(run))) {
       audit.event(
           state,
-          name,
-          "Job " + name + ": " + state + (reason.isEmpty() ? "" : " (" + reason + ")"));
+          nameOf(run),
+          "Job " + nameOf(run) + ": " + state + (reason.isEmpty() ? "" : " (" + reason + ")"));
     }
   }
 
-  /** Returns why no steward could approve a job; or else lays it before him. */
-  private Optional<String> receive(Digest digest, byte[] json) {
+  private static String nameOf(String run) {
+    return run.replaceFirst("\\.[^.]*$", "");
+  }
+
+  /** Examines a job, and lays it before the steward only if it could run here. */
+  private void decide(AnnouncedRun run) {
+    Finding finding;
     try {
-      JobSpec job = JobSpec.fromJson(json);
-      Optional<String> objection = PolicyChecks.objectionToModel(policy, job);
-      if (objection.isEmpty() && approvals != null && approvals.decision(digest.hex()).isEmpty()) {
-        approvals.ask(job, digest.hex(), json);
-        LOG.warn(
-            "job={} waits for this site's steward: `tributary client explain {} --config FILE`",
-            job.name(),
-            job.name());
+      if (run.job == null) {
+        run.job = read(run.digest, run.json);
+        run.files =
+            datasets.sourceFor(run.job).map(source -> new FileChanges(source, clock)).orElse(null);
       }
-      return objection;
+      finding = examiner.examine(run.id, run.job);
+      if (finding.kind() == Kind.FITS) {
+        askSteward(run.job, run.digest, run.json, run.submittedBy);
+      }
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
-      return Optional.of(OneLine.of(e));
+      finding = new Finding(Kind.UNFIT, OneLine.of(e));
     } catch (IOException e) {
-      LOG.error("a job cannot be kept for the steward: {}", e.toString());
-      return Optional.of("this site cannot keep the job for its steward");
+      finding = new Finding(Kind.POSTPONED, notKept(e));
     }
+    found(run, finding);
+  }
+
+  /** Takes what a task has shown. Returns false if the coordinator has not asked about its run. */
+  public boolean found(String id, Supplier<Finding> finding) {
+    AnnouncedRun run = runs.get(id);
+    if (run != null) {
+      found(run, finding.get());
+    }
+    return run != null;
+  }
+
+  private void found(AnnouncedRun run, Finding finding) {
+    if (finding.kind() == Kind.NOT_ASKED) {
+      LOG.info("run={} is declined: {}", run.id, finding.reason());
+    } else if (finding.declines() && !finding.equals(run.finding())) {
+      String reason = OneLine.of(finding.reason());
+      LOG.warn("run={} is declined: {}", run.id, reason);
+      if (declined.add(run.id)) {
+        audit.event(
+            "declined", nameOf(run.id), "Job " + nameOf(run.id) + " is declined: " + reason);
+      }
+    } else if (finding.kind() == Kind.FITS && run.finding().declines()) {
+      LOG.info("run={} can run at this site now", run.id);
+    }
+    run.found(finding, clock.millis());
+  }
+
+  /** Examines the jobs again whose obstacle may be gone, and returns whether there were any. */
+  public boolean lookAgain() {
+    boolean looked = false;
+    for (AnnouncedRun run : runs.values()) {
+      if (run.isDue(clock.millis())) {
+        decide(run);
+        looked = true;
+      }
+    }
+    return looked;
+  }
+
+  /** Why the site's budget has declined a whole job, if it has. */
+  public Optional<String> refusalByBudget() {
+    return runs.values().stream()
+        .map(AnnouncedRun::finding)
+        .filter(finding -> finding.kind() == Kind.OVER_BUDGET)
+        .map(Finding::reason)
+        .findFirst();
+  }
+
+  private JobSpec read(Digest digest, byte[] json) {
+    JobSpec job = JobSpec.fromJson(json);
+    policies.put(digest, datasets.policyFor(job));
+    return job;
+  }
+
+  private void askSteward(JobSpec job, Digest digest, byte[] json, String submittedBy)
+      throws IOException {
+    if (!needsApproval(digest)) {
+      return;
+    }
+    approvals.ask(job, digest.hex(), json, submittedBy);
+    if (approvals.decision(digest.hex()).isEmpty()) {
+      LOG.warn(
+          "job={} waits for this site's steward: `tributary client explain {} --config FILE`",
+          job.name(),
+          job.name());
+    }
+  }
+
+  private static String notKept(IOException cause) {
+    LOG.error("a job cannot be kept for the steward: {}", cause.toString());
+    return "this site cannot keep the job for its steward";
+  }
+
+  /**
+   * An update that an earlier process left names only its job's digest. If a steward was asked, the
+   * job is on file.
+   */
+  private boolean needsApproval(Digest job) {
+    return approvals != null
+        && Optional.ofNullable(policies.get(job))
+            .or(() -> approvals.job(job.hex()).map(datasets::policyFor))
+            .map(Stream::of)
+            .orElseGet(datasets::policies)
+            .allMatch(policy -> policy.approval() == SitePolicy.Approval.STEWARD);
   }
 
   /** What the steward says. */
   public Answer approval(Digest job) {
-    return approvals == null
+    return !needsApproval(job)
         ? new Answer(Verdict.VERDICT_AGREES, "")
         : approvals
             .decision(job.hex())
@@ -181,12 +294,20 @@ public final class SiteConsent {
             .orElse(new Answer(Verdict.VERDICT_WAITS, "its steward has not decided yet"));
   }
 
-  private Answer answer(Digest job, Optional<String> objection, boolean busy) {
-    Answer answer =
-        objection
-            .map(why -> new Answer(Verdict.VERDICT_REFUSES, why))
-            .orElseGet(() -> approval(job));
-    return QuietHours.quietAt(policy, clock.instant())
+  private Answer answer(AnnouncedRun run, boolean busy) {
+    String reason = run.finding().reason();
+    return switch (run.finding().kind()) {
+      case FITS -> permission(run.job, run.digest, busy);
+      case READING, POSTPONED -> new Answer(Verdict.VERDICT_RESTS, reason);
+      case UNFIT_RECORDS ->
+          new Answer(Verdict.VERDICT_REFUSES, approval(run.digest).agrees() ? reason : WITHHELD);
+      case NOT_ASKED, UNFIT, OVER_BUDGET, USED_UP -> new Answer(Verdict.VERDICT_REFUSES, reason);
+    };
+  }
+
+  private Answer permission(JobSpec job, Digest digest, boolean busy) {
+    Answer answer = approval(digest);
+    return QuietHours.quietAt(datasets.policyFor(job), clock.instant())
         .filter(any -> answer.agrees() && !busy)
         .map(hours -> new Answer(Verdict.VERDICT_RESTS, "quiet hours, " + hours))
         .orElse(answer);
@@ -197,18 +318,33 @@ public final class SiteConsent {
     if (!isAsked()) {
       return Optional.empty();
     }
-    Digest job = Digest.sha256(json);
-    return Optional.of(answer(job, receive(job, json), false))
-        .filter(answer -> !answer.agrees())
-        .map(Answer::reason);
+    Digest digest = Digest.sha256(json);
+    try {
+      JobSpec job = read(digest, json);
+      Optional<String> objection = examiner.objection(job);
+      if (objection.isPresent()) {
+        return objection;
+      }
+      askSteward(job, digest, json, "");
+      return Optional.of(permission(job, digest, false))
+          .filter(answer -> !answer.agrees())
+          .map(Answer::reason);
+    } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
+      return Optional.of(OneLine.of(e));
+    } catch (IOException e) {
+      return Optional.of(notKept(e));
+    }
   }
 
   /** Tells what has changed. Quiet hours wait for the task at hand, if a run has one. */
   public void tell(String busyRun, Consumer<Envelope> send) {
     runs.forEach(
         (id, run) -> {
-          Answer now = answer(run.job, run.objection, id.equals(busyRun));
-          if (!now.equals(run.told)) {
+          Answer now = answer(run, id.equals(busyRun));
+          // The coordinator holds a new job for a first answer, but would start without a site that
+          // rests.
+          boolean later = run.told == null && run.finding().kind() == Kind.READING;
+          if (!later && !now.equals(run.told)) {
             run.told = now;
             send.accept(ClientMessages.consent(id, now.verdict(), now.reason()));
           }
@@ -220,71 +356,7 @@ public final class SiteConsent {
    * later.
    */
   public boolean isAwayFor(String id) {
-    return runs.containsKey(id) && !runs.get(id).told.agrees();
-  }
-
-  /**
-   * Counts work against the job's bounds, which a coordinator could else pass by asking for one
-   * round again and again.
-   */
-  public <R> TaskExecutor.Work<R> metered(TaskOrder order, TaskExecutor.Work<R> work) {
-    if (policy.maxRounds() == null && policy.maxBytes() == null && policy.maxHours() == null) {
-      return work;
-    }
-    Path file = home.resolve("jobs").resolve(order.jobDigest().hex() + ".used");
-    return control -> {
-      Used before = used(file);
-      long updates = before.updates() + (order.id().kind() == TaskId.Kind.TRAIN ? 1 : 0);
-      PolicyChecks.objectionToUpdates(policy, order.terms().job(), updates)
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why);
-              });
-      long began = clock.millis();
-      LongSupplier millis = () -> before.millis() + Math.max(0, clock.millis() - began);
-      TaskControl timed =
-          new TaskControl() {
-            @Override
-            public void progress(long done, long total) {
-              control.progress(done, total);
-              checkNotCancelled();
-            }
-
-            @Override
-            public void checkNotCancelled() {
-              control.checkNotCancelled();
-              if (policy.maxHours() != null
-                  && millis.getAsLong() > policy.maxHours() * HOUR_MILLIS) {
-                throw new TaskCancelledException("the task");
-              }
-            }
-          };
-      R result = null;
-      try {
-        result = work.run(timed);
-        return result;
-      } catch (TaskCancelledException e) {
-        control.checkNotCancelled();
-        throw policy.maxHours() == null
-            ? e
-            : new TaskRefusedException(
-                "the job has used up this site's policy.max-hours of " + policy.maxHours(), e);
-      } finally {
-        DurableFiles.writeOwnerOnly(
-            file,
-            ConfigReader.toCanonicalJson(
-                new Used(result == null ? before.updates() : updates, millis.getAsLong())));
-      }
-    };
-  }
-
-  private static Used used(Path file) throws IOException {
-    if (Files.notExists(file)) {
-      DurableFiles.createOwnerOnlyDirectories(file.getParent());
-      SiteHome.requireRoom(file.getParent(), "counts", "*.used");
-      return new Used(0, 0);
-    }
-    return ConfigReader.readJson(
-        BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES), Used.class, file.toString());
+    AnnouncedRun run = runs.get(id);
+    return run != null && (run.told == null || !run.told.agrees());
   }
 }

@@ -8,6 +8,7 @@ import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.SiteLog;
 import io.tributary.client.internal.terms.Masking;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
@@ -67,6 +68,7 @@ public final class SiteMasks {
   private static final Logger LOG = LoggerFactory.getLogger(SiteMasks.class);
 
   private final SiteSetup setup;
+  private final SiteDatasets datasets;
   private final ClientPorts.Masks ports;
   private final Optional<SiteLog> log;
   private final Clock clock;
@@ -93,11 +95,13 @@ public final class SiteMasks {
    */
   public SiteMasks(
       SiteSetup setup,
+      SiteDatasets datasets,
       ClientPorts.Masks ports,
       Optional<SiteLog> log,
       Clock clock,
       CrashPoint crash) {
     this.setup = setup;
+    this.datasets = datasets;
     this.ports = ports;
     this.log = log;
     this.clock = clock;
@@ -176,7 +180,7 @@ public final class SiteMasks {
         own.isEmpty() || own.get().getPublicKey().equals(run.own.getPublicKey()),
         "the committee has this site's name over another certificate's key");
     requireTrusted(
-        run, members.rows(), Members.fewestTrusted(members.rows().size(), job), "members");
+        job, run, members.rows(), Members.fewestTrusted(members.rows().size(), job), "members");
     if (run.file.last().isEmpty()) {
       run.file.append(new MaskFile.Entry(0, members.digest(), LogEntry.NOTHING, LogEntry.NOTHING));
       members
@@ -192,14 +196,15 @@ public final class SiteMasks {
     return members;
   }
 
-  private void requireTrusted(Run run, List<CommitteeMember> sites, int least, String what)
+  private void requireTrusted(
+      JobSpec job, Run run, List<CommitteeMember> sites, int least, String what)
       throws StatementException {
-    if (setup.policy().trustedSites() == null) {
+    if (datasets.policyFor(job).trustedSites() == null) {
       return;
     }
     Map<String, String> trusted;
     try {
-      trusted = TrustedSites.trusted(setup.policy());
+      trusted = TrustedSites.trusted(datasets.policyFor(job));
     } catch (UserErrorException e) {
       LOG.error("{}", e.getMessage());
       throw new StatementException("this site cannot read its policy.trusted-sites", e);
@@ -279,7 +284,7 @@ public final class SiteMasks {
           before.jobDigest().equals(jobDigest) && before.resultDigest().equals(base),
           "the job or the model is not that of this site's log");
     }
-    Optional<String> objection = PolicyChecks.objectionToSum(setup.policy(), job);
+    Optional<String> objection = PolicyChecks.objectionToSum(datasets.policyFor(job), job);
     require(objection.isEmpty(), objection.orElse(""));
     if (!Members.read(request.getCommittee().toByteString()).rows().contains(run.own)) {
       return withoutKey();
@@ -326,7 +331,7 @@ public final class SiteMasks {
                             .filter(row -> row.getPublicKey().equals(site.getPublicKey()))
                             .isPresent()),
         "where two members open a sum, its set must be the three members");
-    requireTrusted(run, sites, job.round().quorum(), "contributors");
+    requireTrusted(job, run, sites, job.round().quorum(), "contributors");
     if (request.getAgreedCount() > 0) {
       requireAgreed(members, set, request.getAgreedList());
     }
@@ -494,6 +499,13 @@ public final class SiteMasks {
   /** The file's date is that of the run's last task or request. */
   private void heardOf(String id) throws IOException {
     Files.setLastModifiedTime(path(id), FileTime.from(clock.instant()));
+  }
+
+  /** The coordinator still means to go on with a run, so its key does not expire. */
+  public void stillWanted(String id) throws IOException {
+    if (Files.exists(path(id))) {
+      heardOf(id);
+    }
   }
 
   /** A run is over: its key is destroyed. */

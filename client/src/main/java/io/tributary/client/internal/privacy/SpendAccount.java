@@ -292,10 +292,7 @@ public final class SpendAccount {
    * they hold.
    */
   public PrivateTerms terms(JobSpec job, Supplier<PrivateData> source) {
-    if (!job.protectsRecords()) {
-      throw refused(
-          "this site has a privacy budget, and takes only jobs with privacy.protect: record");
-    }
+    requirePrivate(job);
     PrivateData data = source.get();
     if (!data.missingColumns().isEmpty()) {
       throw usage(
@@ -318,11 +315,28 @@ public final class SpendAccount {
     return new PrivateTerms(job, data, split);
   }
 
-  /** Refuses a new job that does not fit; changes nothing. */
-  public synchronized void check(PrivateTerms terms) {
+  /** Refuses a job that this account governs but cannot charge. */
+  public static void requirePrivate(JobSpec job) {
+    if (!job.protectsRecords()) {
+      throw refused(
+          "this site has a privacy budget, and takes only jobs with privacy.protect: record");
+    }
+  }
+
+  /**
+   * Refuses a run whose rounds to come do not fit, and changes nothing. A run under way has its
+   * room.
+   *
+   * @param name null for a job that is only checked
+   */
+  public synchronized void check(String name, int roundsBehind, PrivateTerms terms) {
     requireNothingLost();
     requireSteadyClock();
-    requireRoom(new Run(), plan(terms, ""), 0);
+    Run run = runs.getOrDefault(name, new Run());
+    if (!isUnderWay(run)) {
+      Plan plan = run.plan == null ? plan(terms, "") : run.plan;
+      requireRoom(run, plan, Math.min(plan.rounds(), Math.max(run.round, roundsBehind)));
+    }
   }
 
   /** What is promised of a job, and what it costs, for people. */
@@ -573,6 +587,17 @@ public final class SpendAccount {
     return run != null
         && run.lastUpdate != null
         && run.lastUpdate.update().equals(update.manifest().digest().hex());
+  }
+
+  /** The coordinator still means to go on with a run, so its reservation does not lapse. */
+  public synchronized void stillWanted(String name) throws IOException {
+    Run run = runs.get(name);
+    if (run != null
+        && isUnderWay(run)
+        && isClockSteady()
+        && clock.millis() - run.plan.heardMillis() > DAY_MILLIS) {
+      keep(name, run.plan, run.plan.whole(), clock.millis());
+    }
   }
 
   /** A run is over: its rounds to come are free again. */

@@ -10,6 +10,7 @@ import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TrainingTask;
@@ -143,7 +144,7 @@ public interface ClientStorage {
   default void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {}
 
   /** What keeps the finished models; empty if none are kept. */
-  default Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {
+  default Optional<FinishedModels> finishedModels(SiteDatasets datasets, LocalTrainer trainer) {
     return Optional.empty();
   }
 

@@ -1,12 +1,12 @@
 package io.tributary.client.internal.storage;
 
-import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.SiteLog;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;
@@ -72,7 +72,7 @@ public final class FinishedModels {
 
   private final SiteHome home;
   private final SiteLog log;
-  private final SitePolicy policy;
+  private final SiteDatasets datasets;
   private final LocalTrainer trainer;
   private final Function<String, LocalState> states; // by run
   private final Map<String, Wanted> wanted = new LinkedHashMap<>();
@@ -81,13 +81,13 @@ public final class FinishedModels {
   FinishedModels(
       SiteHome home,
       SiteLog log,
-      SitePolicy policy,
+      SiteDatasets datasets,
       LocalTrainer trainer,
       Function<String, LocalState> states) {
     this.states = states;
     this.home = home;
     this.log = log;
-    this.policy = policy;
+    this.datasets = datasets;
     this.trainer = trainer;
   }
 
@@ -183,7 +183,8 @@ public final class FinishedModels {
       Optional<Path> cached =
           ModelCache.find(home.models(), known.digest, PolicyChecks.modelBytes(known.job));
       if (known.job.asksStatistics()
-          || PolicyChecks.objectionToModel(policy, known.job).isPresent()
+          || datasets.lackFor(known.job).isPresent()
+          || PolicyChecks.objectionToModel(datasets.policyFor(known.job), known.job).isPresent()
           || (cached.isEmpty() && !hasTrained(run))) {
         return true; // this site had no part in it
       }

@@ -18,6 +18,7 @@ import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
@@ -190,8 +191,8 @@ public final class HomeStorage implements ClientStorage {
   }
 
   @Override
-  public Optional<FinishedModels> finishedModels(SitePolicy policy, LocalTrainer trainer) {
-    return Optional.of(new FinishedModels(home, log, policy, trainer, this::state));
+  public Optional<FinishedModels> finishedModels(SiteDatasets datasets, LocalTrainer trainer) {
+    return Optional.of(new FinishedModels(home, log, datasets, trainer, this::state));
   }
 
   @Override

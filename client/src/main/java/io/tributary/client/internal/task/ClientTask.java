@@ -7,6 +7,7 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;
+import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.TaskOffer;
 import java.util.Optional;
@@ -43,6 +44,9 @@ public final class ClientTask {
     record ReceivingBase(TaskOffer offer, BaseModel base, ModelDownload download)
         implements State {}
 
+    /** The offer waits until the site's changed data has been read. */
+    record Reading(TaskOffer offer, Manifest model) implements State {}
+
     /** The model is not whole yet. */
     record Receiving(TaskOrder order, ModelDownload download) implements State {}
 
@@ -72,6 +76,12 @@ public final class ClientTask {
   private final AtomicLong nextReportMillis = new AtomicLong(Long.MIN_VALUE);
 
   public State state = new State.Offered();
+
+  /**
+   * With it the site has declined its whole job. If it is offered again, the site has changed its
+   * mind.
+   */
+  boolean declinedJob;
 
   /** The coordinator wants no result of it. */
   boolean unwanted;

@@ -8,6 +8,9 @@ import io.tributary.client.SiteSetup;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.TaskExecutor.Ending;
 import io.tributary.client.TaskExecutor.Ticket;
+import io.tributary.client.internal.consent.JobExaminer.Finding;
+import io.tributary.client.internal.consent.JobExaminer.Kind;
+import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.ModelDownload;
@@ -19,6 +22,7 @@ import io.tributary.client.internal.task.ClientTask.State;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskCancelledException;
@@ -26,7 +30,6 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.FedBuff;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.receipts.Receipt;
@@ -45,6 +48,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.BaseOffer;
 import io.tributary.common.wire.v1.CheckRequest;
+import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -63,6 +67,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -102,6 +107,7 @@ public final class ClientTasks {
   public static final int MAX_UNANSWERED = 3;
 
   private static final int MAX_ASKED = 12;
+  private static final long RENEW_MILLIS = 3_600_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientTasks.class);
 
@@ -109,6 +115,7 @@ public final class ClientTasks {
   private final ClientPorts ports;
   private final TaskAdmission admission;
   private final SiteConsent consent;
+  private final JobMeter meter;
   private final ClientTraining training;
   public final Optional<SiteMasks> masks;
   private final ClientStorage storage;
@@ -119,6 +126,7 @@ public final class ClientTasks {
   private ClientTask late; // work that goes on without an open task; else null
   private final Deque<Asked> asked = new ArrayDeque<>(); // the newest first
   private UpdateTerms lastTerms;
+  private long nextRenewalMillis;
   private boolean missesReceipt; // of an update that the outbox has lost: one may come unasked
 
   /** A task that has ended, for the site's page. */
@@ -153,18 +161,23 @@ public final class ClientTasks {
       ClientPorts ports,
       Executor agentThread,
       CrashPoint crash,
-      SiteConsent consent) {
+      SiteConsent consent,
+      JobMeter meter) {
+    this.meter = meter;
     this.consent = consent;
     this.setup = setup;
     this.ports = ports;
     this.admission = admission;
     this.training =
         new ClientTraining(
-            setup.site(), trainer, storage, crash, setup.policy(), admission.history());
+            setup.site(), trainer, storage, crash, admission.datasets(), admission.history());
     this.masks =
         ports
             .masks()
-            .map(given -> new SiteMasks(setup, given, storage.logs(), ports.clock(), crash));
+            .map(
+                given ->
+                    new SiteMasks(
+                        setup, admission.datasets(), given, storage.logs(), ports.clock(), crash));
     this.storage = storage;
     this.agentThread = agentThread;
     this.crash = crash;
@@ -200,7 +213,7 @@ public final class ClientTasks {
 
   /** Why the site's budget has refused a whole job, if it has. */
   public Optional<String> refusalByBudget() {
-    return Optional.ofNullable(refusalByBudget);
+    return Optional.ofNullable(refusalByBudget).or(consent::refusalByBudget);
   }
 
   /** See {@link ClientStorage#tidy}. */
@@ -236,6 +249,48 @@ public final class ClientTasks {
       consent.tell(
           current == null || current.state instanceof State.Refused ? null : current.id.runId(),
           connection::send);
+    }
+  }
+
+  /** The coordinator tells of a job, or asks about it. */
+  public void heard(JobNews news) {
+    consent.heard(news);
+    nextRenewalMillis = 0;
+    reconsider();
+  }
+
+  /** Acts on data that has been read or mended meanwhile. Cheap while nothing waits for that. */
+  public void lookAgain() {
+    if (consent.lookAgain()) {
+      reconsider();
+    }
+    if (current != null && told == current && current.state instanceof State.Reading waits) {
+      begin(current, waits.offer(), waits.model());
+      answer(current, waits.model());
+    }
+    if (ports.clock().millis() >= nextRenewalMillis) {
+      nextRenewalMillis = ports.clock().millis() + RENEW_MILLIS;
+      consent.unfinishedRuns().forEach(this::renew);
+    }
+  }
+
+  /** A run may wait for other sites for longer than keys and reservations last without a task. */
+  private void renew(String run) {
+    try {
+      storage.account(setup.site()).stillWanted(run);
+      if (masks.isPresent()) {
+        masks.get().stillWanted(run);
+      }
+    } catch (IOException e) {
+      LOG.warn("run={} its key and its reservation are not renewed: {}", run, e.toString());
+    }
+  }
+
+  /** The answer to the job leaves before that to the task, so that a decline costs no attempt. */
+  private void answerJob(ClientTask task, Supplier<Finding> finding) {
+    if (connection != null && consent.found(task.id.runId(), finding)) {
+      consent.tell(task.id.runId(), connection::send);
+      task.declinedJob = consent.isAwayFor(task.id.runId());
     }
   }
 
@@ -364,10 +419,7 @@ public final class ClientTasks {
       connection.send(ClientMessages.refused(task.id, refused.reason()));
     } else if (task.state instanceof State.ReportReady ready && awaited == null) {
       LocalEvaluation evaluation = ready.evaluation();
-      AnswerSums answers =
-          PolicyChecks.lets(setup.policy(), PolicyChecks.SCORES)
-              ? evaluation.answers()
-              : AnswerSums.NONE;
+      AnswerSums answers = evaluation.answers();
       connection.send(
           evaluation.statistics() != null
               ? ClientMessages.statistics(
@@ -383,9 +435,17 @@ public final class ClientTasks {
     }
   }
 
+  /** An earlier process may have left the update, under a policy that let more leave. */
   private Map<String, Double> allowed(Map<String, Double> metrics) {
     Map<String, Double> allowed = new LinkedHashMap<>(metrics);
-    allowed.keySet().removeIf(name -> !PolicyChecks.lets(setup.policy(), name));
+    allowed
+        .keySet()
+        .removeIf(
+            name ->
+                admission
+                    .datasets()
+                    .policies()
+                    .noneMatch(policy -> PolicyChecks.lets(policy, name)));
     return allowed;
   }
 
@@ -408,7 +468,10 @@ public final class ClientTasks {
     Manifest model = Manifest.fromProto(offer.getModel(), setup.limits());
     Digest job = Digest.sha256(offer.getJobJson().toByteArray());
     reconsider();
-    boolean again = current != null && current.isOfferedAgainBy(id, job, model.digest());
+    boolean again =
+        current != null
+            && !current.declinedJob
+            && current.isOfferedAgainBy(id, job, model.digest());
     if (!again && awaitsReceipt() && current.unanswered < MAX_UNANSWERED) {
       LOG.info("task={} waits until an older update is answered for", id);
       waitingOffer = offer;
@@ -506,6 +569,13 @@ public final class ClientTasks {
   }
 
   private void answer(ClientTask task, Manifest model) {
+    if (task.state instanceof State.Reading) {
+      if (task.declinedJob) { // the coordinator repeats its offer when this site is ready
+        drop(Level.INFO, "this site is still reading its data");
+        forget();
+      }
+      return;
+    }
     if (task.state instanceof State.ReceivingBase) {
       lastChunkMillis = ports.clock().millis();
       connection.send(ClientMessages.baseRequest(task.id, null));
@@ -529,13 +599,12 @@ public final class ClientTasks {
   }
 
   private void begin(ClientTask task, TaskOffer offer, Manifest model) {
+    Optional<String> objection = consent.objection(offer.getJobJson().toByteArray());
+    if (objection.isPresent()) {
+      refuse(task, objection.get());
+      return;
+    }
     try {
-      consent
-          .objection(offer.getJobJson().toByteArray())
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why);
-              });
       Optional<BaseModel> base = admission.lackingBase(offer.getJobJson().toByteArray());
       if (base.isPresent()) {
         task.state = new State.ReceivingBase(offer, base.get(), null);
@@ -571,9 +640,14 @@ public final class ClientTasks {
         startWork(task, order, download);
       }
     } catch (TaskRefusedException e) {
-      refuse(task, e.getMessage());
-      if (e.getCause() instanceof UserErrorException cause
-          && cause.kind() == UserErrorException.Kind.REFUSED) {
+      if (Outlook.READING.isThatOf(e)) {
+        task.state = new State.Reading(offer, model);
+      } else {
+        refuse(task, e.getMessage());
+      }
+      answerJob(
+          task, () -> admission.afterRefusal(task.id.runId(), offer.getJobJson().toByteArray(), e));
+      if (TaskAdmission.isByBudget(e)) {
         refusalByBudget = e.getMessage();
       }
     } catch (IOException | UncheckedIOException e) {
@@ -716,7 +790,7 @@ public final class ClientTasks {
             .taskExecutor()
             .submit(
                 task.id,
-                consent.metered(order, work),
+                decliningIfUsedUp(task, meter.metered(order, work)),
                 (done, total) -> {
                   if ((total > 0 && done >= total) || task.mayReport(ports.clock().millis())) {
                     agentThread.execute(() -> progressed(task, done, total));
@@ -725,6 +799,21 @@ public final class ClientTasks {
                 ending -> agentThread.execute(() -> worked(task, ending)));
     // The ending is always handed over to this thread, so it comes after this line.
     task.state = new State.Working(ticket);
+  }
+
+  private TaskExecutor.Work<State> decliningIfUsedUp(
+      ClientTask task, TaskExecutor.Work<State> work) {
+    return control -> {
+      try {
+        return work.run(control);
+      } catch (TaskRefusedException e) {
+        if (Outlook.LASTING.isThatOf(e)) {
+          agentThread.execute(
+              () -> answerJob(task, () -> new Finding(Kind.USED_UP, e.getMessage())));
+        }
+        throw e;
+      }
+    };
   }
 
   /** As after a start with a damaged file: the next connection brings the offer again. */

@@ -1,6 +1,5 @@
 package io.tributary.client.internal.task;
 
-import io.tributary.client.SitePolicy;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.OpenAnalyses;
@@ -11,8 +10,10 @@ import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
@@ -23,6 +24,7 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.MaskedRound;
@@ -43,6 +45,7 @@ import java.nio.ByteOrder;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -74,7 +77,7 @@ public final class ClientTraining {
   private final LocalTrainer trainer;
   private final ClientStorage storage;
   private final CrashPoint crash;
-  private final SitePolicy policy;
+  private final SiteDatasets datasets;
   final OpenAnalyses analyses;
 
   public ClientTraining(
@@ -82,10 +85,10 @@ public final class ClientTraining {
       LocalTrainer trainer,
       ClientStorage storage,
       CrashPoint crash,
-      SitePolicy policy,
+      SiteDatasets datasets,
       AnalysisHistory history) {
-    this.policy = policy;
-    this.analyses = new OpenAnalyses(trainer, policy, storage::freeze, history);
+    this.datasets = datasets;
+    this.analyses = new OpenAnalyses(trainer, datasets, storage::freeze, history);
     this.site = site;
     this.trainer = trainer;
     this.storage = storage;
@@ -121,12 +124,14 @@ public final class ClientTraining {
         new LocalRound(order, site, weights, trainer, control).make(storage, order.id().runId());
     control.checkNotCancelled();
     crash.reached(CrashMoment.UPDATE_TRAINED);
+    Map<String, Double> metrics = new LinkedHashMap<>(made.metrics());
+    metrics.keySet().removeIf(name -> !PolicyChecks.lets(datasets.policyFor(terms.job()), name));
     TaskOrder counted = order.trainedOn(made.examples());
     ReadyUpdate ready =
         storage.put(
             within(masks, counted),
             content(counted, masks, made.values(), made.note()),
-            order.oldMetrics() ? TaskJobs.oldMetrics(made.metrics()) : made.metrics());
+            order.oldMetrics() ? TaskJobs.oldMetrics(metrics) : metrics);
     crash.reached(CrashMoment.OUTBOX_WRITTEN);
     return ready;
   }
@@ -148,7 +153,10 @@ public final class ClientTraining {
 
   /** Two sums of the same updates, one without some site, give that site's update. */
   private void requireNoRepeat(TaskOrder order, float[] weights) throws IOException {
-    Map<Digest, String> used = policy.repeatMasked() ? Map.of() : storage.maskedBases(order);
+    Map<Digest, String> used =
+        datasets.policyFor(order.terms().job()).repeatMasked()
+            ? Map.of()
+            : storage.maskedBases(order);
     String run = used.isEmpty() ? null : used.get(digest(weights));
     if (run != null) {
       throw new TaskRefusedException(
@@ -241,7 +249,8 @@ public final class ClientTraining {
       var unusedOrRefused = analyses.of(order);
       return new LocalEvaluation(0, 1);
     }
-    if (!PolicyChecks.lets(policy, PolicyChecks.LOSS) && !terms.job().asksStatistics()) {
+    if (!PolicyChecks.lets(datasets.policyFor(terms.job()), PolicyChecks.LOSS)
+        && !terms.job().asksStatistics()) {
       throw new TaskRefusedException(
           "this site's policy.metrics lets no " + PolicyChecks.LOSS + " leave");
     }
@@ -271,7 +280,13 @@ public final class ClientTraining {
     if (evaluation.exampleCount() < 1) {
       throw new TaskRefusedException("this site has no held-out text to evaluate a model on");
     }
-    return evaluation;
+    return PolicyChecks.lets(datasets.policyFor(job), PolicyChecks.SCORES)
+        ? evaluation
+        : new LocalEvaluation(
+            evaluation.lossTotal(),
+            evaluation.exampleCount(),
+            AnswerSums.NONE,
+            evaluation.statistics());
   }
 
   /**
@@ -319,7 +334,8 @@ public final class ClientTraining {
       crash.reached(CrashMoment.OUTBOX_WRITTEN);
       return ready;
     } catch (UserErrorException e) {
-      throw new TaskRefusedException(e.getMessage(), e);
+      throw new TaskRefusedException(
+          e.getMessage(), TaskAdmission.isByBudget(e) ? Outlook.LASTING.cause(e) : e);
     }
   }
 

@@ -8,13 +8,18 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.client.internal.consent.JobExaminer;
+import io.tributary.client.internal.consent.JobExaminer.Finding;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.internal.terms.RecentKeys;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.internal.terms.UpdateTerms;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
@@ -23,8 +28,10 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.Digest;
@@ -33,6 +40,7 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.training.finetune.MemoryNeed;
 import java.io.IOException;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -48,33 +56,52 @@ import org.slf4j.LoggerFactory;
  * Decides whether this site takes a task on, before anything of it is stored or computed; used by
  * {@link ClientTasks}. A coordinator may be careless or hostile: everything it offers is checked.
  */
-public final class TaskAdmission {
+public final class TaskAdmission implements JobExaminer {
   private static final Logger LOG = LoggerFactory.getLogger(TaskAdmission.class);
 
   /** What a run's id has after the job's name: it tells runs of one job apart. */
   private static final Pattern RUN_SUFFIX = Pattern.compile("\\.[0-9a-f]{8}");
 
+  /**
+   * Data that a run has just waited for is not read again for it, or slow data would never be
+   * ready.
+   */
+  private static final long JUST_READ_MILLIS = 60_000;
+
   private final SiteSetup setup;
+  private final SiteDatasets datasets;
+  private final Clock clock;
   private final LocalTrainer trainer;
   private final Function<TransformerConfig, MemoryNeed> memoryNeed;
   private final ClientStorage storage;
   private final AnalysisHistory history;
   private final SpendAccount account;
+  private final Map<String, Digest> begun = RecentKeys.map(); // the job, by run
+  private final Map<String, Long> waitedMillis =
+      RecentKeys.map(); // for its data, by the job's name
   private byte[] lastJson;
   private JobSpec lastJob;
 
   public TaskAdmission(
       SiteSetup setup,
+      SiteDatasets datasets,
       LocalTrainer trainer,
       Function<TransformerConfig, MemoryNeed> memoryNeed,
       ClientStorage storage,
-      AnalysisHistory history) {
+      AnalysisHistory history,
+      Clock clock) {
+    this.datasets = datasets;
+    this.clock = clock;
     this.history = history;
     this.setup = setup;
     this.trainer = trainer;
     this.memoryNeed = memoryNeed;
     this.storage = storage;
     this.account = storage.account(setup.site());
+  }
+
+  SiteDatasets datasets() {
+    return datasets;
   }
 
   AnalysisHistory history() {
@@ -111,10 +138,18 @@ public final class TaskAdmission {
             .get()
             .forEach(finding -> LOG.warn("run={} {}", id.runId(), finding));
       }
+      if (!storage.isSimulated()) {
+        begun.put(id.runId(), order.jobDigest());
+        waitedMillis.remove(order.terms().job().name());
+      }
       return order;
+    } catch (TaskRefusedException e) {
+      noteWait(job(jobJson), e);
+      throw e;
     } catch (IOException e) {
       LOG.error("task={} cannot write the spend file: {}", id, e.toString());
-      throw new TaskRefusedException("this site cannot write its spend file", e);
+      throw new TaskRefusedException(
+          "this site cannot write its spend file", Outlook.PASSING.cause(e));
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     } catch (IllegalArgumentException | ArithmeticException e) {
@@ -132,8 +167,7 @@ public final class TaskAdmission {
     JobSpec job;
     try {
       job = job(jobJson);
-      if (job.model().base() == null
-          || PolicyChecks.objectionToModel(setup.policy(), job).isPresent()) {
+      if (job.model().base() == null || objection(job).isPresent()) {
         return Optional.empty();
       }
       requireRoom(job);
@@ -186,7 +220,7 @@ public final class TaskAdmission {
       throw new TaskRefusedException(
           "round is " + id.round() + " but the job has rounds 1 to " + job.rounds());
     }
-    PolicyChecks.objectionToModel(setup.policy(), job).ifPresent(TaskAdmission::refuseFor);
+    objection(job).ifPresent(TaskAdmission::refuseFor);
     requireRoom(job);
     long expected =
         PolicyChecks.modelBytes(job) + (id.round() > (trains ? 1 : 0) ? job.sentVectorBytes() : 0);
@@ -197,19 +231,23 @@ public final class TaskAdmission {
           "the offered model has %s bytes but the job's layout has %s"
               .formatted(model.totalBytes(), expected));
     }
+    if (!storage.isSimulated() && !Digest.sha256(jobJson).equals(begun.get(run))) {
+      reload(job);
+    }
     if (job.analysis() != null) {
       return new UpdateTerms(job, SiteAnalysis.PLAN, setup.limits());
     }
     if (account.governs(job)) {
       return new UpdateTerms(
-          privateTerms(job, setup.policy(), setup.training(), () -> records(job, trainer), account),
+          privateTerms(
+              job, datasets.policyFor(job), setup.training(), () -> records(job, trainer), account),
           setup.limits());
     }
     // An evaluation is the same for every choice.
     JobSpec here = trains ? TrainingChoices.chosen(setup.training(), job) : job;
     LocalPlan plan = guarded(here, () -> trainer.plan(here));
     if (trains) {
-      PolicyChecks.objectionToSteps(setup.policy(), plan.steps() * job.passes())
+      PolicyChecks.objectionToSteps(datasets.policyFor(job), plan.steps() * job.passes())
           .ifPresent(TaskAdmission::refuseFor);
     }
     return new UpdateTerms(here, plan, setup.limits());
@@ -219,7 +257,10 @@ public final class TaskAdmission {
   SiteCheck check(byte[] jobJson) {
     try {
       JobSpec job = JobSpec.fromJson(jobJson);
-      SiteCheck check = check(job);
+      // A trainer cannot tell a check of its records from a task, and would keep them for the next
+      // check.
+      boolean reloads = account.governs(job) && !begun.containsValue(Digest.sha256(jobJson));
+      SiteCheck check = checked(null, job, reloads).check();
       LOG.info(
           "job={} the coordinator asks whether this site could take part: {}",
           job.name(),
@@ -230,19 +271,136 @@ public final class TaskAdmission {
     }
   }
 
-  private SiteCheck check(JobSpec job) {
-    try {
-      PolicyChecks.objectionToModel(setup.policy(), job).ifPresent(TaskAdmission::refuseFor);
-      requireRoom(job);
-    } catch (TaskRefusedException e) {
-      return new SiteCheck(null, e.getMessage());
+  @Override
+  public Optional<String> objection(JobSpec job) {
+    return datasets
+        .objection(job, setup.site())
+        .filter(any -> !storage.isSimulated())
+        .or(() -> PolicyChecks.objectionToModel(datasets.policyFor(job), job));
+  }
+
+  /**
+   * A run that has begun may keep its rows, so only its tasks can show that they no longer serve.
+   */
+  @Override
+  public Finding examine(String run, JobSpec job) {
+    if (!SiteDatasets.asks(job, setup.site())) {
+      return new Finding(Kind.NOT_ASKED, objection(job).orElseThrow());
     }
-    return account.governs(job)
-        ? checkPrivate(job, setup.policy(), setup.training(), trainer, account)
-        : check(job, setup.policy(), setup.training(), trainer, history);
+    boolean keepsRows = job.analysis() == null ? begun.containsKey(run) : history.has(run);
+    return keepsRows && objection(job).isEmpty() ? Finding.FITS : checked(run, job, true).finding();
+  }
+
+  /** Whether the cause for which a task was not admitted rules its whole job out. */
+  Finding afterRefusal(String run, byte[] jobJson, TaskRefusedException refusal) {
+    Kind kind = Checked.kindOf(refusal, Kind.UNFIT);
+    Finding finding = new Finding(kind, refusal.getMessage());
+    try {
+      if (kind == Kind.UNFIT) {
+        finding = history.has(run) ? Finding.FITS : checked(run, job(jobJson), false).finding();
+      }
+    } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
+      return finding; // the job itself cannot be read
+    }
+    if (finding.declines()) {
+      begun.remove(run);
+    }
+    return finding;
+  }
+
+  /** The answer to {@code job check}, with what it means for a run. */
+  private record Checked(SiteCheck check, Kind kind) {
+    static Checked refused(RuntimeException refusal, Kind otherwise) {
+      return new Checked(new SiteCheck(null, refusal.getMessage()), kindOf(refusal, otherwise));
+    }
+
+    /** A passing trouble is left to the tasks, which are tried again. */
+    static Kind kindOf(RuntimeException refusal, Kind otherwise) {
+      if (Outlook.PASSING.isThatOf(refusal)) {
+        return Kind.FITS;
+      }
+      if (Outlook.READING.isThatOf(refusal)) {
+        return Kind.READING;
+      }
+      return otherwise == Kind.UNFIT && isByBudget(refusal) ? Kind.OVER_BUDGET : otherwise;
+    }
+
+    Finding finding() {
+      return kind == Kind.FITS ? Finding.FITS : new Finding(kind, check.refusal());
+    }
+  }
+
+  /** Whether the account has refused, where nothing else of that kind can be thrown. */
+  static boolean isByBudget(RuntimeException refusal) {
+    Throwable cause = refusal instanceof TaskRefusedException ? refusal.getCause() : refusal;
+    return cause instanceof UserErrorException error
+        && error.kind() == UserErrorException.Kind.REFUSED;
+  }
+
+  private void reload(JobSpec job) {
+    Long waited = waitedMillis.get(job.name());
+    if (waited == null || Math.abs(clock.millis() - waited) > JUST_READ_MILLIS) {
+      var unused =
+          guarded(
+              job,
+              () -> {
+                trainer.reload(job);
+                return job;
+              });
+    }
+  }
+
+  /** A site that joins late pays only for the rounds to come. */
+  private int publishedRounds(String run) {
+    try {
+      return run == null || storage.logs().isEmpty()
+          ? 0
+          : Math.max(0, storage.logs().get().next(run) - 1);
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
+  private void noteWait(JobSpec job, TaskRefusedException refusal) {
+    if (Outlook.READING.isThatOf(refusal)) {
+      waitedMillis.put(job.name(), clock.millis());
+    }
+  }
+
+  /** The run is null for {@code job check}. */
+  private Checked checked(String run, JobSpec job, boolean reloads) {
+    try {
+      objection(job).ifPresent(TaskAdmission::refuseFor);
+      requireRoom(job);
+      if (reloads) {
+        reload(job);
+      }
+    } catch (TaskRefusedException e) {
+      return Checked.refused(e, Kind.UNFIT);
+    }
+    SitePolicy policy = datasets.policyFor(job);
+    Checked checked =
+        account.governs(job)
+            ? checkedPrivately(
+                run, publishedRounds(run), job, policy, setup.training(), trainer, account)
+            : checkedPlainly(run, job, policy, setup.training(), trainer, history);
+    if (checked.kind() == Kind.READING) {
+      waitedMillis.put(job.name(), clock.millis());
+    }
+    return checked;
   }
 
   public static SiteCheck check(
+      JobSpec job,
+      SitePolicy policy,
+      SiteTraining training,
+      LocalTrainer trainer,
+      AnalysisHistory history) {
+    return checkedPlainly(null, job, policy, training, trainer, history).check();
+  }
+
+  private static Checked checkedPlainly(
+      String run,
       JobSpec job,
       SitePolicy policy,
       SiteTraining training,
@@ -252,24 +410,34 @@ public final class TaskAdmission {
       PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
       JobSpec here =
           job.rounds() == 0 || job.analysis() != null ? job : TrainingChoices.chosen(training, job);
+      // Until the base model brings its tokenizer, an epoch is counted in bytes and seems too long.
+      boolean stepsKnown =
+          job.rounds() > 0
+              && (job.model().base() == null
+                  || here.local().epochs() == null
+                  || BaseFiles.find(job.model().base()).isPresent());
       SiteCheck found =
           guarded(
               here,
               () ->
                   job.analysis() != null
-                      ? SiteAnalysis.check(job, policy, trainer, history)
+                      ? SiteAnalysis.check(run, job, policy, trainer, history)
                       : trainer.check(
                           here,
                           plan ->
                               PolicyChecks.objectionToSteps(policy, plan.steps() * job.passes())
+                                  .filter(any -> stepsKnown)
                                   .ifPresent(TaskAdmission::refuseFor)));
       // Two counts that differ by one tell of one person.
-      return PolicyChecks.givesStatistics(policy)
-          ? found
-          : new SiteCheck(
-              null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
+      SiteCheck told =
+          PolicyChecks.givesStatistics(policy)
+              ? found
+              : new SiteCheck(
+                  null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
+      Kind unfit = found.missingColumns().isEmpty() ? Kind.UNFIT_RECORDS : Kind.UNFIT;
+      return new Checked(told, found.refusal() == null ? Kind.FITS : unfit);
     } catch (TaskRefusedException e) {
-      return new SiteCheck(null, e.getMessage());
+      return Checked.refused(e, Kind.UNFIT_RECORDS);
     }
   }
 
@@ -296,17 +464,30 @@ public final class TaskAdmission {
       SiteTraining training,
       LocalTrainer trainer,
       SpendAccount account) {
+    return checkedPrivately(null, 0, job, policy, training, trainer, account).check();
+  }
+
+  private static Checked checkedPrivately(
+      String run,
+      int roundsBehind,
+      JobSpec job,
+      SitePolicy policy,
+      SiteTraining training,
+      LocalTrainer trainer,
+      SpendAccount account) {
     SiteCheck check = new SiteCheck(null, null);
     try {
       PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
+      SpendAccount.requirePrivate(job);
       PrivateData data = records(job, trainer);
       check =
           new SiteCheck(
               (long) data.records().count(), data.missingColumns(), Map.of(), List.of(), null);
-      account.check(privateTerms(job, policy, training, () -> data, account));
-      return check;
+      account.check(run, roundsBehind, privateTerms(job, policy, training, () -> data, account));
+      return new Checked(check, Kind.FITS);
     } catch (TaskRefusedException | UserErrorException e) {
-      return Kinds.with(check, "refusal", e.getMessage());
+      return new Checked(
+          Kinds.with(check, "refusal", e.getMessage()), Checked.kindOf(e, Kind.UNFIT));
     }
   }
 
@@ -356,7 +537,8 @@ public final class TaskAdmission {
     } catch (RuntimeException e) {
       // Its message may tell of this site's data: it goes to this site's log only.
       LOG.error("run={} cannot be planned on this site's data", job.name(), e);
-      throw new TaskRefusedException("this site's trainer cannot plan the job", e);
+      throw new TaskRefusedException(
+          "this site's trainer cannot plan the job", Outlook.PASSING.cause(e));
     }
   }
 

@@ -13,6 +13,7 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.EvaluationTask;
@@ -83,7 +84,7 @@ final class ClientTrainingTest {
         new Fixed(update, evaluation),
         memory,
         CrashPoint.NONE,
-        SitePolicy.DEFAULT,
+        SiteDatasets.single(SitePolicy.DEFAULT),
         AnalysisHistory.NONE);
   }
 

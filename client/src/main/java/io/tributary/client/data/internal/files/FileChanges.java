@@ -1,0 +1,94 @@
+package io.tributary.client.data.internal.files;
+
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.Sha256;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Clock;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/** Notices from outside that a site's files have changed, without reading them. */
+@NullMarked
+public final class FileChanges {
+  /** After listing a large folder, it pauses for so many times as long. */
+  private static final int PAUSE_FACTOR = 100;
+
+  private final DataSource source;
+  private final Clock clock;
+  private String seen;
+  private long nextLookMillis;
+
+  public FileChanges(DataSource source, Clock clock) {
+    this.source = source;
+    this.clock = clock;
+    this.seen = look(source, DataLimits.standard());
+  }
+
+  /** Whether they have changed since this said so last. Cheap enough to be asked every second. */
+  public boolean changed() {
+    long began = clock.millis();
+    if (began < nextLookMillis) {
+      return false;
+    }
+    String before = seen;
+    seen = look(source, DataLimits.standard());
+    nextLookMillis = began + PAUSE_FACTOR * (clock.millis() - began);
+    return !seen.equals(before);
+  }
+
+  /** The {@link #fingerprint}, or an empty text if there is none. Reading then says why. */
+  public static String look(DataSource source, DataLimits limits) {
+    try {
+      return fingerprint(source, limits);
+    } catch (IOException | UserErrorException e) {
+      return "";
+    }
+  }
+
+  /** Whether every change of the rows changes the fingerprint. */
+  public static boolean showsAllChanges(DataSource source) {
+    return source.database() == null && hasChangeTimes();
+  }
+
+  /** Unlike the time of modification, no program can set the inode's time of change back. */
+  private static boolean hasChangeTimes() {
+    return FileSystems.getDefault().supportedFileAttributeViews().contains("unix");
+  }
+
+  /**
+   * The paths, sizes, times and keys of the files, in one digest.
+   *
+   * @throws UserErrorException if nothing is there, or too much
+   */
+  public static String fingerprint(DataSource source, DataLimits limits) throws IOException {
+    MessageDigest digest = Sha256.begin();
+    // Nothing tells that a database has changed: a running job asks it anew every day.
+    if (source.database() != null) {
+      digest.update(LocalDate.now(ZoneOffset.UTC).toString().getBytes(StandardCharsets.UTF_8));
+    }
+    Path location = SourceKeys.location(source);
+    List<Path> files = new ArrayList<>(FileListing.at(location, limits));
+    Path idxLabels =
+        Path.of(source.path().replaceFirst("images([-.])idx3(-ubyte(\\.gz)?)$", "labels$1idx1$2"));
+    if (!idxLabels.equals(location) && Files.exists(idxLabels)) {
+      files.add(idxLabels);
+    }
+    String attributes = (hasChangeTimes() ? "unix:ctime," : "") + "size,lastModifiedTime,fileKey";
+    for (Path file : files) {
+      String line = file + "\0" + new TreeMap<>(Files.readAttributes(file, attributes)) + "\0";
+      digest.update(line.getBytes(StandardCharsets.UTF_8));
+    }
+    return Sha256.hex(digest);
+  }
+}

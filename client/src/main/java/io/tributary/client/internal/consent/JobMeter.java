@@ -1,0 +1,112 @@
+package io.tributary.client.internal.consent;
+
+import io.tributary.client.SitePolicy;
+import io.tributary.client.TaskExecutor;
+import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.refusals.Outlook;
+import io.tributary.client.train.TaskCancelledException;
+import io.tributary.client.train.TaskControl;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.BoundedFile;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.wire.TaskId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What each job has used up of a site's {@code max-rounds}, {@code max-bytes} and {@code
+ * max-hours}.
+ */
+public final class JobMeter {
+  private static final double HOUR_MILLIS = 3_600_000;
+
+  /** Of one job, over all its runs: {@code jobs/DIGEST.used}. */
+  record Used(long updates, long millis) {}
+
+  private final SiteDatasets datasets;
+  private final @Nullable Path home;
+  private final Clock clock;
+
+  /** The home is null in a simulation, whose policy has no such bounds. */
+  public JobMeter(SiteDatasets datasets, @Nullable Path home, Clock clock) {
+    this.datasets = datasets;
+    this.home = home;
+    this.clock = clock;
+  }
+
+  /**
+   * Counts work against the job's bounds, which a coordinator could else pass by asking for one
+   * round again and again.
+   */
+  public <R> TaskExecutor.Work<R> metered(TaskOrder order, TaskExecutor.Work<R> work) {
+    SitePolicy policy = datasets.policyFor(order.terms().job());
+    if (policy.maxRounds() == null && policy.maxBytes() == null && policy.maxHours() == null) {
+      return work;
+    }
+    Path file =
+        Objects.requireNonNull(home).resolve("jobs").resolve(order.jobDigest().hex() + ".used");
+    return control -> {
+      Used before = used(file);
+      long updates = before.updates() + (order.id().kind() == TaskId.Kind.TRAIN ? 1 : 0);
+      PolicyChecks.objectionToUpdates(policy, order.terms().job(), updates)
+          .ifPresent(
+              why -> {
+                throw new TaskRefusedException(why, Outlook.LASTING.cause(null));
+              });
+      long began = clock.millis();
+      LongSupplier millis = () -> before.millis() + Math.max(0, clock.millis() - began);
+      TaskControl timed =
+          new TaskControl() {
+            @Override
+            public void progress(long done, long total) {
+              control.progress(done, total);
+              checkNotCancelled();
+            }
+
+            @Override
+            public void checkNotCancelled() {
+              control.checkNotCancelled();
+              if (policy.maxHours() != null
+                  && millis.getAsLong() > policy.maxHours() * HOUR_MILLIS) {
+                throw new TaskCancelledException("the task");
+              }
+            }
+          };
+      R result = null;
+      try {
+        result = work.run(timed);
+        return result;
+      } catch (TaskCancelledException e) {
+        control.checkNotCancelled();
+        throw policy.maxHours() == null
+            ? e
+            : new TaskRefusedException(
+                "the job has used up this site's policy.max-hours of " + policy.maxHours(),
+                Outlook.LASTING.cause(e));
+      } finally {
+        DurableFiles.writeOwnerOnly(
+            file,
+            ConfigReader.toCanonicalJson(
+                new Used(result == null ? before.updates() : updates, millis.getAsLong())));
+      }
+    };
+  }
+
+  private static Used used(Path file) throws IOException {
+    if (Files.notExists(file)) {
+      DurableFiles.createOwnerOnlyDirectories(file.getParent());
+      SiteHome.requireRoom(file.getParent(), "counts", "*.used");
+      return new Used(0, 0);
+    }
+    return ConfigReader.readJson(
+        BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES), Used.class, file.toString());
+  }
+}

@@ -1,0 +1,94 @@
+package io.tributary.client.internal.terms;
+
+import io.tributary.client.SiteBudget;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
+import io.tributary.client.data.DataSource;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.tls.SiteName;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data sets that a site offers, each with the policy that holds for it.
+ *
+ * @param byName the default data set has the name {@link #DEFAULT}
+ */
+@NullMarked
+public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
+  public static final String DEFAULT = "";
+
+  /**
+   * One data set.
+   *
+   * @param source null if only the site's own trainers read it
+   * @param ownBudget null if the site's budget covers it
+   */
+  public record Entry(
+      SitePolicy policy, @Nullable DataSource source, @Nullable SiteBudget ownBudget) {}
+
+  public SiteDatasets {
+    byName = Collections.unmodifiableMap(new TreeMap<>(byName));
+  }
+
+  /** Those of a site whose trainer brings its one data set. */
+  public static SiteDatasets single(SitePolicy policy) {
+    return new SiteDatasets(policy, Map.of(DEFAULT, new Entry(policy, null, null)));
+  }
+
+  public static SiteDatasets of(SiteConfig site) {
+    return new SiteDatasets(
+        site.policy(), Map.of(DEFAULT, new Entry(site.policy(), site.data(), null)));
+  }
+
+  public static String nameIn(JobSpec job) {
+    return Objects.requireNonNullElse(job.dataset(), DEFAULT);
+  }
+
+  private Optional<Entry> entryFor(JobSpec job) {
+    return Optional.ofNullable(byName.get(nameIn(job)));
+  }
+
+  public SitePolicy policyFor(JobSpec job) {
+    return entryFor(job).map(Entry::policy).orElse(sitePolicy);
+  }
+
+  public Optional<DataSource> sourceFor(JobSpec job) {
+    return entryFor(job).map(Entry::source);
+  }
+
+  public Stream<SitePolicy> policies() {
+    return byName.values().stream().map(Entry::policy);
+  }
+
+  public boolean hasSteward() {
+    return policies().anyMatch(policy -> policy.approval() == SitePolicy.Approval.STEWARD);
+  }
+
+  public static boolean asks(JobSpec job, SiteName site) {
+    return job.namedSites().isEmpty() || job.namedSites().contains(site.value());
+  }
+
+  /** Why a job is not for this site, if so. */
+  public Optional<String> objection(JobSpec job, SiteName site) {
+    return asks(job, site) ? lackFor(job) : Optional.of("the job's sites do not name this site");
+  }
+
+  /** Says that the job's data set is not here, if so, in words that the coordinator may hear. */
+  public Optional<String> lackFor(JobSpec job) {
+    if (entryFor(job).isPresent()) {
+      return Optional.empty();
+    }
+    String lack =
+        job.dataset() == null
+            ? "this site has no default data set, so the job must state its dataset"
+            : "this site has no data set named " + job.dataset();
+    return Optional.of(lack + ": ask the site for the name");
+  }
+}
