@@ -154,7 +154,7 @@ public final class UnresolvedJob {
    *
    * @param pretrained with its base, its head and all its positions
    * @param answers the classes of that head, or null
-   * @param sites how many there are; asked only if the job states no cohort
+   * @param sites how many there are; asked only if the job states neither cohort nor sites
    */
   public JobSpec resolved(TransformerConfig pretrained, List<String> answers, IntSupplier sites) {
     ObjectNode job = keys.deepCopy();
@@ -222,12 +222,13 @@ public final class UnresolvedJob {
   }
 
   /** All sites are asked, and a majority is enough. */
-  private static void fillRound(ObjectNode round, boolean masked, IntSupplier sites) {
+  private void fillRound(ObjectNode round, boolean masked, IntSupplier sites) {
     if (!round.hasNonNull("cohort")) {
       int least = Math.max(round.path("quorum").asInt(), masked ? PrivacyRules.FEWEST_MEMBERS : 1);
-      int cohort = Math.max(least, Math.min(RoundRules.MAX_COHORT, sites.getAsInt()));
+      int named = keys.path("sites").size();
+int cohort = named > 0 ? named : Math.max(least, Math.min(RoundRules.MAX_COHORT, sites.getAsInt()));
       round.put("cohort", cohort);
-      fill(round, "quorum", Math.max(least, cohort / 2 + 1));
+      fill(round, "quorum", Math.min(cohort, Math.max(least, cohort / 2 + 1)));
     }
     fill(round, "deadline-millis", DEADLINE_MILLIS);
     fill(round, "evaluation-deadline-millis", DEADLINE_MILLIS);

@@ -279,7 +279,7 @@ public final class SitePage implements PageServer.Subject {
                                         : "the loss with noise, over ")
                                     + terms.plan().evaluationExamples()
                                     + " examples",
-                            "masks",
+                            "secure aggregation",
                             terms.job().masksUpdates()
                                 ? Cell.of(
                                     "the update, in a sum of at least "
