@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.Sheet;
@@ -105,6 +106,7 @@ class PageIT {
       browser.open(PageServer.address(home.coordinatorHome()));
       browser.await("Sign in");
       browser.open(PageServer.link(home.coordinatorHome(), true));
+      browser.click("a[href='#job=patients']");
       browser.await("Round 1\\d of 40, running");
       // A site that is killed between two tasks has no trouble to show. A silent one gets a task.
       assertThat(run("sh", "-c", "kill -STOP " + federation.process("south").pid()))
@@ -117,9 +119,10 @@ class PageIT {
       browser.picture("dark", "dark", 1240, 1400);
       browser.await("of 4 updates");
       browser.picture("light", "light", 1240, 770);
-      assertThat(browser.value("document.querySelector('path.main').getAttribute('d')").asText())
+      assertThat(
+              browser.value("document.querySelector('g.pooled path').getAttribute('d')").asText())
           .as("no line to rounds that others judged")
-          .matches("M[^M]+l.*M.*");
+          .matches("M[^M]+L.*M.*");
       browser.click("[data-verb=pause]");
       browser.await("of 40, paused");
       assertThat(federation.admin().jobs().get(0).state()).isEqualTo("paused");
@@ -136,7 +139,7 @@ class PageIT {
       browser.await(hash);
       browser.await("its receipt is kept");
       browser.picture("site", "light", 1240, 1400);
-      browser.open(PageServer.address(home.coordinatorHome()));
+      browser.open(PageServer.address(home.coordinatorHome()) + "#job=patients");
       browser.await("paused");
       assertThat(browser.log("browser")).isEmpty();
 
@@ -154,6 +157,7 @@ class PageIT {
       browser.click("[data-verb=stop]");
       browser.click("dialog[open] .danger");
       browser.await("of 40, stopped");
+      browser.click("[data-view=jobs]");
       browser.click("a[href='#job=patients']");
       browser.await("Round 40 of 40, completed");
       assertThat(browser.log("browser"))
@@ -212,7 +216,8 @@ class PageIT {
             List.of(
                 new Sheet.Head(evil, Sheet.Cell.of(evil), List.of(evil), Sheet.facts(evil, evil)),
                 new Sheet.Text(evil, evil),
-                new Sheet.Chart(evil, false, List.of(series), List.of(series)),
+                new Sheet.Chart(evil, false, List.of(series)),
+                new LargeChart(evil, evil, true, List.of(series, series)),
                 new Sheet.Table(
                     evil,
                     List.of(evil, "b"),
@@ -258,7 +263,7 @@ class PageIT {
                   new Sheet.Head("" + since, Sheet.Cell.of(""), List.of(), Map.of()),
                   new Sheet.Table(
                       "Sites",
-                      List.of("site", "state", "last word", "progress", "why"),
+                      List.of("site", "state", "last seen", "progress", "why"),
                       IntStream.range(0, 1_000)
                           .mapToObj(
                               i ->

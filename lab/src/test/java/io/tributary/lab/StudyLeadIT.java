@@ -11,7 +11,6 @@ import io.tributary.certs.HostNames;
 import io.tributary.certs.SiteRegister;
 import io.tributary.certs.Validity;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.page.PageServer;
@@ -104,7 +103,7 @@ class StudyLeadIT {
     keys.at("Column name", "<b>arm</b>" + TAB + "old, new");
     browser.await("Ready to start");
     keys.at("Start the job", ENTER);
-    browser.await("Sites needed: 1. Connected: 0");
+    browser.await("Why it waits");
     pictures("waiting");
 
     // Ill are 20 of 100 in the old arm, and 60 of 100 in the new: the odds ratio is 6.
@@ -208,9 +207,8 @@ class StudyLeadIT {
     }
 
     keys.at("Text", "71 zz");
-    AdminClient admin = new AdminClient(directory.resolve("home"));
-    admin.submit(Kinds.with(admin.spec("triage"), "name", "meanwhile"));
-    browser.await("meanwhile");
+    processes.get(1).destroyForcibly();
+    browser.await("south\\s+away");
     keys.press("zz");
     assertThat(browser.value("document.activeElement.value").asText())
         .as("a live update leaves focus and text")

@@ -9,6 +9,7 @@ import io.tributary.common.store.Sha256;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -48,7 +49,15 @@ final class Html {
       out.append(button(verb, title));
     }
     cell(Cell.of(state.text(), state.look()), "p role=status", out.append("</div>"));
-    return out + "</p>" + bar(state.done(), state.total()) + list(facts) + "</section>";
+    Map<String, Cell> scores = new LinkedHashMap<>();
+    Map<String, Cell> others = new LinkedHashMap<>();
+    facts.forEach((name, cell) -> (cell.look() == Look.SCORE ? scores : others).put(name, cell));
+    return out
+        + "</p>"
+        + bar(state.done(), state.total())
+        + (scores.isEmpty() ? "" : list(scores))
+        + list(others)
+        + "</section>";
   }
 
   static String facts(String title, Map<String, Cell> facts) {
@@ -78,7 +87,10 @@ final class Html {
   }
 
   static String prose(String title, Look look, List<String> paragraphs) {
-    StringBuilder out = new StringBuilder("<section><h2>" + escaped(title) + "</h2>");
+    boolean urgent = look == Look.WARN || look == Look.BAD;
+    StringBuilder out =
+        new StringBuilder(
+            (urgent ? "<section class=notice>" : "<section>") + "<h2>" + escaped(title) + "</h2>");
     paragraphs.forEach(paragraph -> cell(Cell.of(paragraph, look), "p", out));
     return out + "</section>";
   }
@@ -114,7 +126,9 @@ final class Html {
                   + escaped(cell.text())
                   + "</a>";
           case REVIEW -> button("review", cell.text());
-          default -> escaped(cell.text());
+          case SCORE -> escaped(cell.text()).replaceFirst(" (\\(.*)", " <small>$1</small>");
+          case CODE -> escaped(cell.text());
+          default -> InlineMarkup.of(escaped(cell.text()));
         });
   }
 

@@ -1,5 +1,6 @@
 package io.tributary.common.page;
 
+import io.tributary.common.access.Visitor;
 import io.tributary.common.http.Exchange;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.store.Json;
@@ -15,10 +16,13 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Streams a subject's sheet to its viewers, as server-sent events. */
+/**
+ * Streams a subject's sheet to its viewers, as server-sent events, or gives it to those who poll.
+ */
 final class LiveSheets {
   private static final Logger LOG = LoggerFactory.getLogger(LiveSheets.class);
   private static final int MAX_VIEWERS = 24;
@@ -29,6 +33,9 @@ final class LiveSheets {
 
   /** Then a stream ends and its browser asks again: one that does not read is gone. */
   private static final long STREAM_MILLIS = 50_000;
+
+  /** A page without a stream asks again within this time. */
+  private static final long POLL_MILLIS = 1_500;
 
   /** What a viewer sees; the site is null for those who may see all. */
   private record View(String job, String site) {}
@@ -41,12 +48,36 @@ final class LiveSheets {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Map<View, Drawn> drawn = new HashMap<>(); // guarded by this
 
+  private volatile long nextPollMillis = nowMillis();
+
   LiveSheets(PageServer.Subject subject) {
     this.subject = subject;
   }
 
+  /** Pages that poll cannot be told apart, and count only if nobody streams. */
   int viewers() {
-    return MAX_VIEWERS - seats.availablePermits();
+    return Math.max(MAX_VIEWERS - seats.availablePermits(), isPolled() ? 1 : 0);
+  }
+
+  void notePoll() {
+    nextPollMillis = nowMillis() + POLL_MILLIS;
+  }
+
+  private boolean isPolled() {
+    return nowMillis() < nextPollMillis;
+  }
+
+  /**
+   * All sections as they are now; none if the subject is busy. It holds no seat and no connection.
+   */
+  Answer snapshot(Visitor visitor, String job) throws IOException {
+    notePoll();
+    long tick = closing.getCount() == 0 ? Long.MAX_VALUE : Math.floorDiv(nowMillis(), TICK_MILLIS);
+    String json =
+        sections(new View(job, visitor.site()), tick).stream()
+            .map(section -> new String(section, StandardCharsets.UTF_8))
+            .collect(Collectors.joining(",", "[", "]"));
+    return new Answer(200, "application/json", json, null);
   }
 
   /** Ends early when the viewer signs out or is revoked. */
@@ -135,6 +166,9 @@ final class LiveSheets {
   void close() {
     closing.countDown();
     try {
+      if (isPolled()) {
+        Thread.sleep(POLL_MILLIS);
+      }
       boolean unusedGone = seats.tryAcquire(MAX_VIEWERS, LEAVE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -26,12 +26,19 @@ final class PageRequest {
   private static final Logger LOG = LoggerFactory.getLogger(PageRequest.class);
   private static final Pattern ASSET = Pattern.compile("/[a-z-]+\\.(js|css)");
 
+  /**
+   * The page sends its pass here, which leaves Authorization to a proxy that asks for a password.
+   */
+  private static final String PASS = "Tributary-Pass";
+
   /** The paths that every page has for those who are signed in, and their methods. */
   private static final Map<String, String> OWN =
       Map.of(
           "/v1/me",
           "GET",
           "/v1/events",
+          "GET",
+          "/v1/sheet",
           "GET",
           "/v1/viewers",
           "GET",
@@ -120,11 +127,21 @@ final class PageRequest {
         }
       }
     } catch (NotSignedInException e) {
-      refuse(e.who(), 401, e.getMessage());
+      // After a 401, a browser would forget the proxy's password.
+      boolean proxied = isFromPage() && exchange.header("Authorization").startsWith("Basic ");
+      exchange.set(PASS, "refused");
+      refuse(e.who(), proxied ? 403 : 401, e.getMessage());
     }
   }
 
+  private boolean isFromPage() {
+    return !exchange.header(PASS).isEmpty();
+  }
+
   private Session bearer() {
+    if (isFromPage()) {
+      return new Session(page.passes(), exchange.header(PASS), address);
+    }
     String header = exchange.header("Authorization");
     return new Session(
         page.passes(),
@@ -175,11 +192,16 @@ final class PageRequest {
         }
         send(Answer.of(200, "signed out"));
       }
-      case "/v1/events" -> {
+      case "/v1/events", "/v1/sheet" -> {
         if (audit.isDue(visitor.who() + path)) {
           note(visitor, "looked");
         }
-        page.sheets().stream(exchange, session, query.replaceFirst("^job=", ""));
+        String job = query.replaceFirst("^job=", "");
+        if (path.equals("/v1/events")) {
+          page.sheets().stream(exchange, session, job);
+        } else {
+          send(page.sheets().snapshot(visitor, job));
+        }
       }
       default -> throw new IllegalStateException(path);
     }
@@ -211,6 +233,9 @@ final class PageRequest {
 
   private void route(Session session, String method, String wanted) throws IOException {
     Visitor visitor = session.visitor();
+    if (isFromPage()) {
+      page.sheets().notePoll();
+    }
     try {
       Reply reply = page.routes().answer(visitor, method, wanted, exchange::body);
       if (reply instanceof Download file) {

@@ -39,6 +39,8 @@ public record Sheet(List<Section> sections) {
     WARN,
     BAD,
     CODE,
+    /** A result that stands out; what follows it in brackets is small. */
+    SCORE,
     /** A link to the job of this name. */
     JOB,
     /** A button that opens the job of this digest for a steward's review. */
@@ -111,9 +113,18 @@ public record Sheet(List<Section> sections) {
     }
   }
 
-  /** Rows of values or {@link Cell}s; the last column may be long. */
-  public record Table(String title, List<String> heads, List<List<Object>> rows)
+  /**
+   * Rows of values or {@link Cell}s; the last column may be long.
+   *
+   * @param csvHeads the columns' names for programs, which stay when a heading is reworded
+   */
+  public record Table(
+      String title, List<String> heads, List<List<Object>> rows, List<String> csvHeads)
       implements Section {
+    /** A table with the same headings everywhere. */
+    public Table(String title, List<String> heads, List<List<Object>> rows) {
+      this(title, heads, rows, heads);
+    }
 
     @Override
     public String html() {
@@ -132,7 +143,7 @@ public record Sheet(List<Section> sections) {
 
     /** Numbers keep all their digits; a text never begins as a spreadsheet's formula does. */
     public String csv() {
-      return Csv.table(heads, rows);
+      return Csv.table(csvHeads, rows);
     }
   }
 
@@ -163,7 +174,8 @@ public record Sheet(List<Section> sections) {
   }
 
   /** A section that only HTML shows. Its numbers belong into a table too. */
-  public sealed interface Drawing extends Section permits Chart, Bars, ForestPlot, ProbabilityPlot {
+  public sealed interface Drawing extends Section
+      permits Chart, LargeChart, Bars, ForestPlot, ProbabilityPlot {
     @Override
     default String markdown() {
       return "";
@@ -189,15 +201,14 @@ public record Sheet(List<Section> sections) {
   /** The values of one line. */
   public record Series(String name, List<Point> points) {}
 
-  /** Up to {@link #MOST_LINES} lines by round, before thin ones. */
-  public record Chart(String title, boolean fromZero, List<Series> lines, List<Series> thin)
-      implements Drawing {
+  /** Up to {@link #MOST_LINES} lines by round. */
+  public record Chart(String title, boolean fromZero, List<Series> lines) implements Drawing {
     /** As many as the style sheet can tell apart. */
     public static final int MOST_LINES = 6;
 
     @Override
     public String html() {
-      return Svg.chart(title, fromZero, lines, thin);
+      return Svg.chart(title, fromZero, lines);
     }
   }
 

@@ -28,13 +28,11 @@ final class Svg {
 
   private Svg() {}
 
-  static String chart(String title, boolean fromZero, List<Series> lines, List<Series> thin) {
+  static String chart(String title, boolean fromZero, List<Series> lines) {
     StringBuilder out = new StringBuilder("<section class=chart><h2>" + escaped(title) + "</h2>");
     DoubleSummaryStatistics values = new DoubleSummaryStatistics();
     IntSummaryStatistics rounds = new IntSummaryStatistics();
-    for (List<Series> kind : List.of(lines, thin)) {
-      kind.forEach(series -> measure(series, values, rounds));
-    }
+    lines.forEach(series -> measure(series, values, rounds));
     List<Point> first = lines.get(0).points();
     if (first.isEmpty()) {
       return out + "<p>None yet.</p></section>";
@@ -84,18 +82,14 @@ final class Svg {
       out.append(
           "<text text-anchor=middle x=" + x.applyAsInt(round) + " y=186>" + round + "</text>");
     }
-    thin.forEach(series -> path(series, "thin", x, y, out));
+
     StringBuilder legend = new StringBuilder();
     for (int i = 0; i < lines.size(); i++) {
       String style = STYLES.get(i);
       path(lines.get(i), style, x, y, out);
       legend.append(key(i, lines.get(i).name()));
     }
-    return out
-        + "</svg><p class=legend>"
-        + legend
-        + (thin.isEmpty() ? "" : "<span>thin: each site</span> ")
-        + "<span>by round</span></p></section>";
+    return out + "</svg><p class=legend>" + legend + "<span>by round</span></p></section>";
   }
 
   /** A method of its own: Java compiles all of a method whose loop is hot, with much memory. */
@@ -121,7 +115,7 @@ final class Svg {
       } else {
         out.append('M').append(across).append(' ').append(down);
       }
-      if (!style.equals("thin") && (!point.joined() || series.points().size() <= MOST_DOTS)) {
+      if (!point.joined() || series.points().size() <= MOST_DOTS) {
         dots.append('M').append(across).append(' ').append(down).append("h0");
       }
       fromAcross = across;

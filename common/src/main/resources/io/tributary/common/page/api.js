@@ -1,6 +1,12 @@
 // Requests to the server, and who makes them. All addresses are relative, for reverse proxies.
 // The pass is no cookie: those would go to every port of this host.
 const KEY = 'tributary ' + location.pathname;
+/** Where a tab keeps the job that its visitor is writing. */
+export const DRAFT_KEY = KEY + ' draft';
+// Not Authorization, in which the browser may have to send a proxy's password.
+const PASS = 'Tributary-Pass';
+const POLL_MILLIS = 1000;
+const ANSWER_MILLIS = 10000;
 
 /** @type {{who: string, may: string[]} | null} */
 let visitor = null;
@@ -16,6 +22,12 @@ export const jobPath = job => 'v1/jobs/' + encodeURIComponent(job);
 /** @param {number} millis */
 export const pause = millis => new Promise(done => setTimeout(done, millis));
 
+/** Waits a second, and for as long as the tab is hidden. */
+export async function nextPoll() {
+  await pause(POLL_MILLIS);
+  if (document.hidden) await new Promise(shown => document.addEventListener('visibilitychange', shown, {once: true}));
+}
+
 /** What to tell the user of a failure. @param {unknown} error */
 export const reason = error =>
   error instanceof Error && error.name === 'Error' ? error.message : 'not running, or not reached';
@@ -27,10 +39,11 @@ export const reason = error =>
  */
 export async function ask(path, options) {
   const pass = localStorage.getItem(KEY);
-  const response = await fetch(path, {...options, headers: {Authorization: 'Bearer ' + pass}});
+  const address = new URL(path, location.origin + location.pathname); // fetch refuses one with user:password@
+  const response = await fetch(address, {...options, headers: {[PASS]: pass ?? 'none'}});
   if (response.ok) return response;
   const {error} = await response.json().catch(() => ({error: `no answer (HTTP ${response.status})`}));
-  if (response.status === 401 && path !== 'v1/pass' && pass === localStorage.getItem(KEY)) forget(error);
+  if (response.headers.has(PASS) && path !== 'v1/pass' && pass === localStorage.getItem(KEY)) forget(error);
   throw new Error(error);
 }
 
@@ -39,6 +52,13 @@ export async function ask(path, options) {
  * @param {RequestInit} [options]
  */
 export const call = async (path, options) => (await ask(path, options)).json();
+
+/**
+ * A call that is repeated, and so gives up on a silent server.
+ * @param {string} path
+ * @param {AbortSignal} signal
+ */
+export const poll = (path, signal) => call(path, {signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MILLIS)])});
 
 /**
  * @param {string} path
@@ -72,6 +92,7 @@ function forget(why) {
 /** @param {string} why */
 function changeVisitor(why) {
   visitor = null;
+  sessionStorage.removeItem(DRAFT_KEY);
   dispatchEvent(new CustomEvent('visitor', {detail: why}));
 }
 

@@ -62,5 +62,17 @@ export function table(heads, rows) {
  * @param {string} text
  */
 export function say(element, text) {
-  if (element.textContent !== text) element.textContent = text;
+  const parts = el('div', {}, ...marked(text));
+  if (element.textContent !== parts.textContent) element.replaceChildren(...parts.childNodes);
+}
+
+const DATE = new Intl.DateTimeFormat('en-GB', {dateStyle: 'medium', timeStyle: 'short'});
+
+/** In the reader's time zone. @param {string} instant */
+export const localTime = instant => Number.isNaN(Date.parse(instant)) ? instant : DATE.format(new Date(instant));
+
+/** A message with its commands as code and its instants as dates, as in InlineMarkup.java. @param {string} text */
+export function marked(text) {
+  return text.split(/(?<!\w)`([a-z-][^`]*)`(?!\w)/).map((part, i) =>
+    i % 2 === 1 ? el('code', {}, part) : part.replace(/\b\d{4}-\d\d-\d\dT[\d:.]{8,18}Z\b/g, localTime));
 }

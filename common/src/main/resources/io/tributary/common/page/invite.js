@@ -2,14 +2,11 @@
 import {Activity} from './activity.js';
 import {call, post} from './api.js';
 import {confirmed} from './confirm.js';
-import {button, el, form, say} from './dom.js';
+import {button, el, form, localTime, say} from './dom.js';
 import {control} from './fields.js';
 
 const SITE_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
 const LIVES = [1, 3, 7, 30].map(days => ({value: String(24 * days), label: days === 1 ? '1 day' : `${days} days`}));
-
-/** @param {string} instant */
-export const localTime = instant => new Date(instant).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'short'});
 
 /**
  * @param {string} usualAddress

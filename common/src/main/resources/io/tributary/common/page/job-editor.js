@@ -1,6 +1,6 @@
 // A job as a form beside its YAML, checked by the server while one types.
 // The form writes the YAML until the user edits that. Then the YAML counts.
-import {post, reason} from './api.js';
+import {DRAFT_KEY, post, reason} from './api.js';
 import {confirmed} from './confirm.js';
 import {button, el, form, say} from './dom.js';
 import {JobForm} from './job-form.js';
@@ -8,6 +8,12 @@ import {JobForm} from './job-form.js';
 /** @typedef {{yaml: string, fetches?: string, problems: import('./job-form.js').Problem[]}} Draft */
 
 const QUIET_MILLIS = 250;
+
+/**
+ * What this tab held before a reload. The YAML is there only if it was edited.
+ * @returns {{template?: string, values?: Record<string, import('./job-form.js').Values>, yaml?: string, formless?: boolean}}
+ */
+const savedDraft = () => JSON.parse(sessionStorage.getItem(DRAFT_KEY) ?? '{}');
 
 export class JobEditor {
   #choice = el('fieldset', {}, el('legend', {class: 'hint'}, 'What should the sites do together?'));
@@ -18,6 +24,7 @@ export class JobEditor {
   #edited = false;
   #changes = 0;
   #timer = 0;
+  #forms;
   #form;
 
   /**
@@ -25,8 +32,10 @@ export class JobEditor {
    * @param {Node[]} actions what stands below the YAML
    */
   constructor(templates, actions) {
-    const forms = templates.map(template => new JobForm(template));
-    this.#form = forms[0];
+    const saved = savedDraft();
+    const forms = templates.map(template => new JobForm(template, saved.values?.[template.id]));
+    this.#forms = forms;
+    this.#form = forms.find(({template}) => template.id === saved.template) ?? forms[0];
     this.#choice.append(el('div', {class: 'templates'}, ...forms.map(each => this.#card(each))));
     this.#fields.append(this.#form.element);
     this.#fields.addEventListener('input', () => this.#changed());
@@ -36,17 +45,24 @@ export class JobEditor {
       el('section', {class: 'larger'}, el('h2', {}, 'Settings'), this.#notice, form(() => this.#changed(), this.#fields)),
       el('section', {class: 'smaller'},
         el('h2', {}, el('label', {for: 'yaml'}, 'The job as YAML')),
-        el('p', {class: 'hint'}, 'Every site will see it. Edit it for more keys, or paste any job.'),
+        el('p', {class: 'hint'}, 'Its sites will see it. Edit it for more keys, or paste any job.'),
         this.#yaml, this.#verdict, ...actions),
     ];
-    this.#changed();
+    this.#yaml.value = saved.yaml ?? '';
+    this.#hideForm(saved.formless ?? false);
+    this.#setEdited(saved.yaml !== undefined);
+  }
+
+  /** @param {import('./catalogue.js').Catalogue} catalogue */
+  offer(catalogue) {
+    for (const each of this.#forms) each.offer(catalogue);
   }
 
   /** Shows a job that no form has written. @param {string} yaml */
   edit(yaml) {
     this.#yaml.value = yaml;
-    this.#setEdited(true);
     this.#hideForm(true);
+    this.#setEdited(true);
   }
 
   /** The draft if it is right. Else the focus goes to what is wrong. */
@@ -72,8 +88,8 @@ export class JobEditor {
 
   async #discard() {
     if (!await confirmed('Go back to the form?', 'Your changes to the YAML are lost.', 'Discard the changes')) return;
-    this.#setEdited(false);
     this.#hideForm(false);
+    this.#setEdited(false);
     this.#form.controls[0].focus();
   }
 
@@ -96,6 +112,12 @@ export class JobEditor {
     this.#changes++;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#check().catch(error => this.#judge('Not checked: ' + reason(error), 'warn')), QUIET_MILLIS);
+    sessionStorage.setItem(DRAFT_KEY, JSON.stringify({
+      template: this.#form.template.id,
+      values: Object.fromEntries(this.#forms.map(each => [each.template.id, each.typed()])),
+      yaml: this.#edited ? this.#yaml.value : undefined,
+      formless: this.#fields.hidden,
+    }));
   }
 
   async #check() {

@@ -1,18 +1,28 @@
 // The fields of one template.
+import {offers} from './catalogue.js';
 import {el} from './dom.js';
-import {control, grid, valuesOf} from './fields.js';
+import {control, grid, valuesOf, wordsOf} from './fields.js';
 
 /** @typedef {{id: string, title: string, about: string, fields: import('./fields.js').Field[]}} Template */
+/** @typedef {Record<string, import('./fields.js').Value>} Values */
 /** @typedef {{field?: string, message: string}} Problem */
+
+const COHORT = 'round.cohort';
 
 export class JobForm {
   /** An empty field is no error before the user has typed in it. @type {Set<string>} */
-  #touched = new Set();
+  #touched;
+  /** @type {import('./catalogue.js').Catalogue} */
+  #catalogue = {sites: [], columns: {}};
 
-  /** @param {Template} template */
-  constructor(template) {
+  /**
+   * @param {Template} template
+   * @param {Values} saved what was typed before a reload
+   */
+  constructor(template, saved = {}) {
+    this.#touched = new Set(Object.keys(saved));
     this.template = template;
-    this.controls = template.fields.map(control);
+    this.controls = template.fields.map(field => control(field, saved[field.key]));
     this.element = el('div', {},
       grid(this.controls.filter(({field}) => !field.advanced)),
       el('details', {class: 'field'},
@@ -22,9 +32,25 @@ export class JobForm {
       element.addEventListener('input', () => {
         this.#touched.add(field.key);
         this.#hideUnused();
+        if (field.offers === 'sites') this.#countSites();
+        if (field.offers) this.offer(this.#catalogue);
       });
     }
     this.#hideUnused();
+  }
+
+  /** @param {import('./catalogue.js').Catalogue} catalogue */
+  offer(catalogue) {
+    this.#catalogue = catalogue;
+    const options = offers(catalogue, this.#sites(), String(valuesOf(this.controls).dataset).trim());
+    for (const {field, offer} of this.controls) {
+      if (field.offers) offer(options[field.offers]);
+    }
+  }
+
+  /** The values that are not the template's. */
+  typed() {
+    return valuesOf(this.controls.filter(({field}) => this.#touched.has(field.key)));
   }
 
   request() {
@@ -47,10 +73,22 @@ export class JobForm {
     wrong[0]?.focus();
   }
 
+  #sites() {
+    return wordsOf(this.controls.find(({field}) => field.offers === 'sites')?.read() ?? '');
+  }
+
+  #countSites() {
+    const cohort = this.controls.find(({field}) => field.key === COHORT);
+    const input = cohort?.element.querySelector('input');
+    if (input) input.value = String(this.#sites().length || cohort?.field.value);
+    this.#touched.add(COHORT);
+  }
+
   #hideUnused() {
     const values = valuesOf(this.controls);
     for (const {field, element} of this.controls) {
-      element.hidden = Object.entries(field.when ?? {}).some(([key, wanted]) => !wanted.includes(String(values[key])));
+      element.hidden = field.choices?.length === 1
+        || Object.entries(field.when ?? {}).some(([key, wanted]) => !wanted.includes(String(values[key])));
     }
   }
 }

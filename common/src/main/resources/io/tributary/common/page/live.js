@@ -1,24 +1,49 @@
-// Shows the sections that the server streams. Html.java has escaped their texts.
-import {ask} from './api.js';
+// Keeps the sheet of a job or a site up to date.
+// A browser has only six connections to a host, so one tab holds a stream and the others poll.
+import {ask, nextPoll, poll} from './api.js';
 import {$} from './dom.js';
-import {showJobTabs} from './job-tabs.js';
-import {fill, keepingFocus, morph} from './morph.js';
+import {keepingFocus} from './morph.js';
+import {showSections} from './sections.js';
+
+/** @typedef {(fresh: boolean) => void} Heard called for each answer; not fresh if the server is busy */
 
 const SILENT_MILLIS = 6000;
 
 /**
- * Follows one stream to its end: by fetch, because EventSource cannot send a header.
- * @param {string} job empty for the one that runs
+ * Follows one stream to its end, or polls once.
+ * @param {string} job empty on a page that has only one sheet
  * @param {AbortSignal} signal
- * @param {(fresh: boolean) => void} heard called for each event; not fresh if the server is busy
+ * @param {Heard} heard
  */
 export async function listen(job, signal, heard) {
+  const query = '?job=' + encodeURIComponent(job);
+  // A page that a proxy serves over plain HTTP has no locks.
+  const streamed = await navigator.locks?.request('tributary stream', {ifAvailable: true}, async lock => {
+    if (lock) await stream(query, signal, heard);
+    return lock !== null;
+  });
+  if (streamed) return;
+  const sections = await poll('v1/sheet' + query, signal);
+  if (sections.length > 0) show(sections);
+  heard(sections.length > 0);
+  await nextPoll();
+}
+
+/**
+ * By fetch, because EventSource cannot send a header.
+ * @param {string} query
+ * @param {AbortSignal} signal
+ * @param {Heard} heard
+ */
+async function stream(query, signal, heard) {
   const silence = new AbortController();
   let timer = setTimeout(() => silence.abort(), SILENT_MILLIS);
-  const {body} = await ask('v1/events?job=' + encodeURIComponent(job), {signal: AbortSignal.any([signal, silence.signal])});
+  const {body} = await ask('v1/events' + query, {signal: AbortSignal.any([signal, silence.signal])});
   if (!body) throw new Error('no answer');
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
+  /** @type {string[]} */
+  let sections = [];
   for (let piece = await reader.read(); !piece.done && !signal.aborted; piece = await reader.read()) {
     clearTimeout(timer);
     timer = setTimeout(() => silence.abort(), SILENT_MILLIS);
@@ -26,36 +51,23 @@ export async function listen(job, signal, heard) {
     rest = events.pop() ?? '';
     for (const event of events) {
       const fresh = event.startsWith('data:');
-      if (fresh) keepingFocus($('#view-jobs'), () => show(JSON.parse(event.slice('data:'.length))));
+      if (fresh) {
+        /** Null stands for an unchanged section. @type {(string | null)[]} */
+        const changes = JSON.parse(event.slice('data:'.length));
+        sections = changes.map((html, i) => html ?? sections[i]);
+        show(sections);
+      }
       heard(fresh);
     }
   }
 }
 
-/** @param {string} html */
-const parse = html => new DOMParser().parseFromString(html, 'text/html').body.children[0];
-
-/** @param {Element} section */
-const title = section => section.querySelector('h2, summary')?.textContent;
-
-/**
- * Sections are matched by title, so that a new one does not disturb those below it.
- * @param {(string | null)[]} sections null: as it is
- */
+/** A job's result comes before its downloads, and the details from its sites on after them. @param {string[]} sections */
 function show([head, ...sections]) {
-  if (head) fill($('#head'), [parse(head)]);
-  const sheet = $('#sheet');
-  const there = [...sheet.children];
-  const spare = there.filter((_, i) => sections[i] !== null);
-  const wanted = sections.map((html, i) => {
-    if (html === null) return there[i];
-    const fresh = parse(html);
-    const at = spare.findIndex(old => title(old) === title(fresh));
-    return at < 0 ? fresh : morph(spare.splice(at, 1)[0], fresh);
+  const details = Math.max(0, sections.findIndex(html => html.startsWith('<section><h2>Sites</h2>')));
+  keepingFocus($('#view-sheet'), () => {
+    showSections($('#head'), [head]);
+    showSections($('#result'), sections.slice(0, details));
+    showSections($('#sheet'), sections.slice(details));
   });
-  for (const section of spare) section.remove();
-  wanted.forEach((section, i) => {
-    if (sheet.children[i] !== section) sheet.insertBefore(section, sheet.children[i] ?? null);
-  });
-  showJobTabs();
 }

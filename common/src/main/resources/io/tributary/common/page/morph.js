@@ -40,10 +40,10 @@ export function fill(parent, nodes) {
  * @param {() => void} change
  */
 export function keepingFocus(parent, change) {
-  const before = parent.querySelector(':is(a, button):focus')?.cloneNode(true);
+  const before = parent.querySelector(':is(a, button, input):focus')?.cloneNode(true);
   change();
   if (!before || before.isEqualNode(document.activeElement)) return;
-  const moved = [...parent.querySelectorAll('a, button')].find(each => each.isEqualNode(before));
+  const moved = [...parent.querySelectorAll('a, button, input')].find(each => each.isEqualNode(before));
   if (moved instanceof HTMLElement) moved.focus({preventScroll: true});
 }
 

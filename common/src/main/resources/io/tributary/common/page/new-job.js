@@ -1,14 +1,25 @@
 // The view that starts a job, or first asks the sites whether they could take part.
 import {Activity} from './activity.js';
-import {call, jobPath, post, reason} from './api.js';
-import {button, el, table} from './dom.js';
+import {call, DRAFT_KEY, jobPath, post, reason} from './api.js';
+import {readCatalogue} from './catalogue.js';
+import {button, el, marked, table} from './dom.js';
 import {JobEditor} from './job-editor.js';
 
 /** @typedef {{usableRows?: number, missingColumns: string[], unknownValues: object, otherUnits: string[], refusal?: string}} SiteCheck */
 
+const CATALOGUE_MILLIS = 5000;
+
 /** @type {JobEditor} */
 let editor;
 let typed = false;
+let catalogueDue = 0;
+
+/** Sites may connect while the form is open. @param {AbortSignal} signal */
+export async function refresh(signal) {
+  if (Date.now() < catalogueDue) return;
+  editor.offer(await readCatalogue(signal));
+  catalogueDue = Date.now() + CATALOGUE_MILLIS;
+}
 
 /**
  * @param {HTMLElement} place
@@ -17,6 +28,8 @@ let typed = false;
  */
 export async function open(place, signal, wish) {
   if (!typed || !place.firstChild) build(place, await call('v1/templates'));
+  catalogueDue = 0;
+  await refresh(signal);
   const original = wish.get('new');
   if (!original) return;
   const yaml = await call(jobPath(original) + '/yaml').catch(error => '# ' + reason(error));
@@ -48,6 +61,7 @@ function build(place, templates) {
     const job = await resolved();
     if (!job) return;
     const made = await post('v1/jobs', job);
+    sessionStorage.removeItem(DRAFT_KEY);
     typed = false;
     if (!place.hidden) location.hash = 'job=' + made.job;
   }
@@ -83,5 +97,5 @@ function row([site, {usableRows, missingColumns, unknownValues, otherUnits, refu
   const notes = Object.entries({'Missing columns': missingColumns, 'List all levels of': Object.keys(unknownValues), 'Another unit in': otherUnits})
     .filter(([, columns]) => columns.length > 0)
     .map(([what, columns]) => el('p', {class: 'hint'}, `${what}: ${columns.join(', ')}`));
-  return [site, el('div', {class: refusal ? 'bad' : 'good'}, refusal ?? able, ...notes)];
+  return [site, el('div', {class: refusal ? 'bad' : 'good'}, ...marked(refusal ?? able), ...notes)];
 }

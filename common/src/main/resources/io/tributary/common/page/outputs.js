@@ -2,7 +2,7 @@
 // It stands outside the live sheet, so that no update touches what is typed here.
 import {Activity} from './activity.js';
 import {call, jobPath, may, post} from './api.js';
-import {$, button, el} from './dom.js';
+import {$, button, el, marked} from './dom.js';
 import {trialSection} from './trial.js';
 
 /** @typedef {{id: string, label: string, about: string}} Download */
@@ -11,10 +11,6 @@ const place = $('#outputs');
 let asked = '';
 let shown = {job: '', downloads: '', trial: ''};
 
-// Else the next job of the queue would take this one's place while somebody types.
-place.addEventListener('focusin', () => {
-  if (!location.hash) location.replace('#job=' + shown.job);
-});
 addEventListener('visitor', () => {
   asked = '';
   clear('');
@@ -67,5 +63,5 @@ function downloadSection(job, {downloads, note}) {
       button(label, () => activity.run(() => save(id)), {'data-download': id, 'aria-label': 'Download ' + label}),
       el('span', {class: 'hint'}, about)));
   return el('section', {class: 'smaller', hidden: rows.length === 0 && !note},
-    el('h2', {}, 'Download'), ...rows, el('p', {class: 'hint'}, note ?? ''), activity.element);
+    el('h2', {}, 'Download'), ...rows, el('p', {class: 'hint'}, ...marked(note ?? '')), activity.element);
 }

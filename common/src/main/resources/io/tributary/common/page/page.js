@@ -1,5 +1,5 @@
-// Starts the page: signs the visitor in, follows the address, and keeps the stream open.
-import {identify, isSignedIn, may, pause, reason, signIn, signOut} from './api.js';
+// Starts the page: signs the visitor in, follows the address, and keeps its view up to date.
+import {identify, isSignedIn, may, nextPoll, pause, reason, signIn, signOut} from './api.js';
 import {$, say} from './dom.js';
 import {listen} from './live.js';
 import {act, allowed} from './verbs.js';
@@ -45,17 +45,15 @@ async function watch() {
  */
 async function follow(wish, signal) {
   let opened = false;
+  /** @type {import('./views.js').View | undefined} */
+  let view;
   while (!signal.aborted) {
     try {
       say($('#who'), await identify());
       document.body.dataset.may = allowed().join(' ');
-      if (!opened) await showView(wish, signal);
+      if (!opened) view = await showView(wish, signal);
       opened = true;
-      const outputs = may('GET /v1/jobs/NAME/outputs') ? await import('./outputs.js') : null;
-      await listen(wish.get('job') ?? '', signal, fresh => {
-        showConnection(fresh ? 'live' : 'busy', fresh ? 'good' : 'warn');
-        outputs?.refresh();
-      });
+      await (view ? refreshView(view, signal) : followSheet(wish.get('job') ?? '', signal));
     } catch (error) {
       if (signal.aborted) return;
       showConnection(reason(error), 'warn');
@@ -64,8 +62,30 @@ async function follow(wish, signal) {
   }
 }
 
-$('#view-jobs').addEventListener('click', ({target}) => {
-  if (target instanceof HTMLAnchorElement) scrollTo(0, 0); // to another job
+/**
+ * @param {import('./views.js').View} view
+ * @param {AbortSignal} signal
+ */
+async function refreshView(view, signal) {
+  await view.refresh(signal);
+  showConnection('live', 'good');
+  await nextPoll();
+}
+
+/**
+ * @param {string} job
+ * @param {AbortSignal} signal
+ */
+async function followSheet(job, signal) {
+  const outputs = may('GET /v1/jobs/NAME/outputs') ? await import('./outputs.js') : null;
+  outputs?.refresh();
+  await listen(job, signal, fresh => {
+    showConnection(fresh ? 'live' : 'busy', fresh ? 'good' : 'warn');
+    outputs?.refresh();
+  });
+}
+
+$('main').addEventListener('click', ({target}) => {
   if (!(target instanceof HTMLElement) || !target.dataset.verb) return;
   say($('#problem'), '');
   act(target.dataset.verb, target.dataset.job ?? '').catch(complain);

@@ -1,15 +1,14 @@
 // The view of the sites: who is invited, enrolled or revoked.
 import {Activity} from './activity.js';
-import {call, may, pause, post, reason} from './api.js';
+import {call, may, poll, post} from './api.js';
 import {confirmed} from './confirm.js';
-import {$, el, table} from './dom.js';
-import {invitationForm, localTime} from './invite.js';
+import {$, el, localTime, marked, table} from './dom.js';
+import {invitationForm} from './invite.js';
 import {fill, keepingFocus} from './morph.js';
 
 /** @typedef {{site: string, state: string, until?: string}} Enrolment */
 /** @typedef {{site: string, connected: boolean, ejected: boolean}} Presence */
 
-const POLL_MILLIS = 2000;
 /** @type {Record<string, string>} */
 const MOODS = {connected: 'good', away: 'warn', invited: ''};
 
@@ -19,17 +18,7 @@ const MOODS = {connected: 'good', away: 'warn', invited: ''};
  */
 export async function open(place, signal) {
   if (!place.firstChild) build(place, await call('v1/enrolments'));
-  await refresh();
-  poll(signal);
-}
-
-/** @param {AbortSignal} signal */
-async function poll(signal) {
-  await pause(POLL_MILLIS);
-  while (!signal.aborted) {
-    await refresh().catch(reason); // the header says when the coordinator is away
-    await pause(POLL_MILLIS);
-  }
+  await refresh(signal);
 }
 
 /**
@@ -45,13 +34,13 @@ function build(place, {address, obstacle}) {
   });
   place.replaceChildren(el('section', {class: 'larger'}, el('h1', {}, 'Sites'), list, activity.element));
   if (may('POST /v1/sites/NAME/invite')) {
-    place.append(el('section', {class: 'smaller'}, el('h2', {}, 'Invite a site'), obstacle ?? invitationForm(address, refresh)));
+    place.append(el('section', {class: 'smaller'}, el('h2', {}, 'Invite a site'), obstacle ? el('p', {}, ...marked(obstacle)) : invitationForm(address, refresh)));
   }
 }
 
-async function refresh() {
+export async function refresh(signal = new AbortController().signal) {
   /** @type {[{sites: Enrolment[]}, Presence[]]} */
-  const [{sites}, present] = await Promise.all([call('v1/enrolments'), call('v1/sites')]);
+  const [{sites}, present] = await Promise.all([poll('v1/enrolments', signal), poll('v1/sites', signal)]);
   const unlisted = present.filter(({site}) => !sites.some(each => each.site === site));
   const rows = [...sites, ...unlisted.map(({site}) => ({site, state: 'valid'}))]
     .map(each => row(each, present.find(({site}) => site === each.site)));

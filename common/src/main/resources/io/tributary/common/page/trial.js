@@ -1,7 +1,7 @@
 // Tries a job's model on a text, a row or a conversation.
 import {Activity} from './activity.js';
 import {jobPath} from './api.js';
-import {button, el, form, table} from './dom.js';
+import {button, el, form, marked, table} from './dom.js';
 import {control, grid, valuesOf} from './fields.js';
 
 /** @typedef {{text: string, scores: {label: string, probability: number}[], note: string}} Answer */
@@ -15,10 +15,10 @@ const VERBS = {row: 'Predict', text: 'Predict', entities: 'Find entities', conti
 export function trialSection(job, {kind, fields, obstacle}) {
   const section = el('section', {id: 'trial', class: 'larger'}, el('h2', {}, 'Try the model'));
   if (kind === 'none') {
-    section.append(el('p', {}, obstacle));
+    section.append(el('p', {}, ...marked(obstacle)));
     return section;
   }
-  const controls = fields.map(control);
+  const controls = fields.map(field => control(field));
   const activity = new Activity();
   const answers = el('div', {role: 'log', 'aria-label': 'Answers'});
   /** @type {{question: string, answer: string}[]} */

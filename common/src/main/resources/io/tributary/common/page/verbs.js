@@ -26,7 +26,6 @@ export async function act(verb, job) {
   } else if (verb === 'clone') {
     location.hash = 'new=' + job;
   } else if (verb !== 'stop' || await confirmed(`Stop ${job}?`, 'It cannot be resumed. Its newest model stays.', 'Stop the job')) {
-    location.hash = 'job=' + job; // or the next job of the queue would come under the same button
     await post(`${jobPath(job)}/${verb}`);
   }
 }

@@ -37,7 +37,7 @@ class SheetTest {
                   new Sheet.Point(0, value, true),
                   new Sheet.Point(1, value, true),
                   new Sheet.Point(1_000_000, value, false)));
-      assertThat(new Sheet.Chart("c", false, List.of(series), List.of()).html())
+      assertThat(new Sheet.Chart("c", false, List.of(series)).html())
           .containsPattern("class=main d='M46 (\\d+)l0 0M284 \\1'")
           .hasSizeLessThan(5_000);
     }
@@ -48,7 +48,40 @@ class SheetTest {
                 new Sheet.Point(0, 0, true),
                 new Sheet.Point(1, 5, true),
                 new Sheet.Point(2, 0, true)));
-    assertThat(new Sheet.Chart("c", true, List.of(peak), List.of()).html())
+    assertThat(new Sheet.Chart("c", true, List.of(peak)).html())
         .contains("class=main d='M46 168l119 -160l119 160'");
+  }
+
+  @Test
+  void commandsAndInstantsOfAMessageAreMarkedUp() {
+    assertThat(
+            new Sheet.Facts(
+                    "t",
+                    Sheet.facts(
+                        "a",
+                        "run `job show <i>$1` after 2026-03-04T05:06:07.5Z",
+                        "b",
+                        "it`s o`clock 2026-13-40T00:00:00Z"))
+                .html())
+        .contains(
+            "<code>job show &lt;i&gt;$1</code>",
+            ">4 Mar 2026, 05:06 UTC</time>",
+            "it`s o`clock 2026-13-40T00:00:00Z");
+  }
+
+  @Test
+  void aLargeChartNamesItsLinesAndKeepsTheirColours() {
+    Sheet.Series south =
+        new Sheet.Series(
+            "south",
+            List.of(
+                new Sheet.Point(0, 5, true),
+                new Sheet.Point(1, 1, true),
+                new Sheet.Point(4, 0, false)));
+    assertThat(
+            new LargeChart("c", "", false, List.of(new Sheet.Series("north", List.of()), south))
+                .html())
+        .contains("d='M0 0L250 800M1000 1000'", "<span>south</span>", "colour-1")
+        .doesNotContain("north", "colour-0");
   }
 }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param value what it holds at first
  * @param advanced whether it is folded away
  * @param when the values of other fields, by their keys, with which it is used
+ * @param offers what the page lists to choose from; anything else may still be typed
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Field(
@@ -31,7 +32,8 @@ public record Field(
     Boolean optional,
     Boolean advanced,
     List<Choice> choices,
-    Map<String, List<String>> when) {
+    Map<String, List<String>> when,
+    @Nullable Offer offers) {
   private static final Pattern NUMBER =
       Pattern.compile("[+-]?(\\d{1,20}\\.?\\d{0,20}|\\.\\d{1,20})([eE][+-]?\\d{1,2})?");
 
@@ -45,6 +47,23 @@ public record Field(
     CHOICE,
     FLAG,
     /** Columns of a table, each with a name and perhaps levels. */
+    COLUMNS,
+    /** Columns that a model reads, each with levels or a range, and perhaps a value to impute. */
+    FEATURES,
+    /** Two numbers. */
+    RANGE;
+
+    @JsonValue
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
+  /** What the federation knows the names of. */
+  public enum Offer {
+    SITES,
+    DATASETS,
     COLUMNS;
 
     @JsonValue
@@ -67,7 +86,8 @@ public record Field(
 
   /** A text of several lines. */
   public static Field longText(String key, String label) {
-    return new Field(key, label, Type.LONG_TEXT, null, null, false, false, List.of(), Map.of());
+    return new Field(
+        key, label, Type.LONG_TEXT, null, null, false, false, List.of(), Map.of(), null);
   }
 
   /** A cell of a table: a number, or with levels a category. */
@@ -88,7 +108,8 @@ public record Field(
         optional,
         false,
         choices,
-        Map.of());
+        Map.of(),
+        null);
   }
 
   /** What was typed, if it fits this field; a number in plain digits. Empty if it is left out. */
@@ -111,7 +132,7 @@ public record Field(
               choices.stream().anyMatch(choice -> choice.value().equals(text)),
               shown + " but must be one of " + choices.stream().map(Choice::value).toList());
       case FLAG -> require(text.equals("true"), shown + " but must be true or empty");
-      case TEXT, LIST, COLUMNS ->
+      case TEXT, LIST, COLUMNS, FEATURES, RANGE ->
           require(
               OneLine.of(text, Integer.MAX_VALUE).equals(text),
               "has an invisible character: type it again");

@@ -9,7 +9,9 @@ import java.util.stream.Stream;
 /** Finds the field that an error of the job reader is about, and puts labels in place of keys. */
 final class FieldBlame {
   private static final Pattern PLACE = Pattern.compile("^" + Draft.SOURCE + "(?: line (\\d+))?: ");
-  private static final Pattern KEY = Pattern.compile("[a-z]+(\\.[a-z-]+)+|^(name|rounds)\\b");
+  private static final Pattern COLUMN = Pattern.compile("^column (.+?): ");
+  private static final Pattern KEY =
+      Pattern.compile("[a-z]+(\\.[a-z-]+)+|^(name|rounds|sites|dataset|purpose|reference)\\b");
 
   /** Keys that no form has, each with the key that it follows from. */
   private static final Map<String, String> DERIVED =
@@ -33,6 +35,7 @@ final class FieldBlame {
                                 field.type() == Field.Type.COLUMNS
                                     && message.startsWith("analysis names the column"))
                         .findFirst())
+            .or(() -> ofColumn(message, fields, yaml))
             .or(
                 () ->
                     PLACE
@@ -52,6 +55,20 @@ final class FieldBlame {
                     named(key.group(), fields)
                         .map(field -> "“" + field.label() + "”")
                         .orElse(key.group())));
+  }
+
+  /** The label is checked without a line number, and is known by its column's name. */
+  private static Optional<Field> ofColumn(String message, List<Field> fields, FormYaml yaml) {
+    return named("data.label.name", fields)
+        .filter(
+            label ->
+                COLUMN
+                    .matcher(message)
+                    .results()
+                    .anyMatch(column -> yaml.has(label, column.group(1))))
+        .flatMap(
+            label ->
+                named("data.label.classes", fields).or(() -> named("data.label.range", fields)));
   }
 
   private static Optional<Field> named(String key, List<Field> fields) {

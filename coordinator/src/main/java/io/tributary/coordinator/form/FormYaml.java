@@ -2,6 +2,7 @@ package io.tributary.coordinator.form;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import java.util.ArrayList;
@@ -53,6 +54,12 @@ final class FormYaml {
     return String.join("\n", lines) + "\n";
   }
 
+  /** Whether a field of one word holds this one. */
+  boolean has(Field field, String text) {
+    return owners.contains(field)
+        && lines.get(owners.lastIndexOf(field)).endsWith(": " + word(text));
+  }
+
   /** The field that wrote a line, counted from 1. */
   Field fieldAt(int line) {
     return owners.get(Math.min(line, owners.size()) - 1);
@@ -60,12 +67,15 @@ final class FormYaml {
 
   /** What was typed into a field, as YAML; empty if it is left out. Throws if it does not fit. */
   static String value(Field field, JsonNode typed) {
-    if (field.type() == Field.Type.COLUMNS) {
+    if (field.type() == Field.Type.COLUMNS || field.type() == Field.Type.FEATURES) {
       return columns(field, typed);
     }
     String text = field.accept(typed.asText(""));
     if (text.isEmpty() || field.type() == Field.Type.NUMBER) {
       return text;
+    }
+    if (field.type() == Field.Type.RANGE) {
+      return range(field.label(), text);
     }
     return field.type() == Field.Type.LIST ? list(text) : word(text);
   }
@@ -78,6 +88,12 @@ final class FormYaml {
     if (field.type() == Field.Type.NUMBER) {
       return "1";
     }
+    if (field.type() == Field.Type.RANGE) {
+      return "[0, 1]";
+    }
+    if (field.type() == Field.Type.FEATURES) {
+      return "[{name: some-feature, range: [0, 1]}]";
+    }
     String word = "some-" + field.key().replace('.', '-');
     return field.type() == Field.Type.TEXT ? word : "[" + word + "-1, " + word + "-2]";
   }
@@ -87,17 +103,54 @@ final class FormYaml {
     for (JsonNode row : rows) {
       String name = row.path("name").asText("");
       String levels = row.path("levels").asText("");
-      if (name.isBlank() && !levels.isBlank()) {
-        throw UserErrorException.usage("a column has levels but no name: fill that in");
+      if (name.isBlank() && row.valueStream().anyMatch(part -> !part.asText("").isBlank())) {
+        throw UserErrorException.usage("a column has values but no name: fill that in");
       } else if (!name.isBlank()) {
         items.append("\n  - {name: ").append(word(field.accept(name)));
-        items.append(levels.isBlank() ? "}" : ", values: " + list(field.accept(levels)) + "}");
+        items.append(levels.isBlank() ? "" : ", values: " + list(field.accept(levels)));
+        items.append(field.type() == Field.Type.FEATURES ? feature(field, row) : "").append('}');
       }
     }
     if (items.isEmpty()) {
       throw UserErrorException.usage("name at least one column");
     }
     return items.toString();
+  }
+
+  /** The keys that a feature has beside its name and levels. */
+  private static String feature(Field field, JsonNode row) {
+    String name = OneLine.of(row.path("name").asText());
+    String range = row.path("range").asText("");
+    String missing = row.path("missing").asText("");
+    if (range.isBlank() == row.path("levels").asText("").isBlank()) {
+      throw UserErrorException.usage(
+          "column "
+              + name
+              + " needs either levels, if it is a category, or a range, if it is a number");
+    }
+    if (range.isBlank()) {
+      return missing.isBlank() ? "" : ", gap: " + word(field.accept(missing));
+    }
+    return ", range: "
+        + range("the range of " + name, range)
+        + (missing.isBlank() ? "" : ", gap: " + number("the value for a missing " + name, missing));
+  }
+
+  private static String range(String label, String text) {
+    String[] ends = text.split(",| to ", -1);
+    if (ends.length != 2) {
+      throw UserErrorException.usage(
+          label + " is " + OneLine.of(text, 40) + " but must be two numbers, such as 20 to 90");
+    }
+    return "["
+        + number("the start of " + label, ends[0])
+        + ", "
+        + number("the end of " + label, ends[1])
+        + "]";
+  }
+
+  private static String number(String label, String text) {
+    return Field.cell(label, null, false).accept(text);
   }
 
   private static String list(String text) {

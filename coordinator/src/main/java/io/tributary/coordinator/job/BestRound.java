@@ -96,7 +96,9 @@ public final class BestRound {
       return "evaluate.target-accuracy: " + target + " is reached";
     }
     return job.stopAfter() != null && latest.round() - best.round() >= job.stopAfter()
-        ? "stop-after: no better held-out loss for " + job.stopAfter() + " rounds"
+        ? "stop-after: no better validation loss for "
+            + job.stopAfter()
+            + (job.stopAfter() == 1 ? " round" : " rounds")
         : null;
   }
 
@@ -155,7 +157,7 @@ public final class BestRound {
     String losses =
         String.format(
                 Locale.ROOT,
-                "round %d had the best held-out loss, %.4f",
+                "round %d had the best validation loss, %.4f",
                 best.round(),
                 best.heldOut().loss())
             + (latest.heldOut().loss() == null

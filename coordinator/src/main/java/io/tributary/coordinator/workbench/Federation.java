@@ -1,7 +1,9 @@
 package io.tributary.coordinator.workbench;
 
 import io.tributary.common.job.JobSpec;
+import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,12 @@ public interface Federation {
 
   /** How many sites are connected. */
   int connectedSites();
+
+  /**
+   * The columns that sites have agreed to list, by site and data set. The default data set has the
+   * empty name.
+   */
+  SortedMap<String, SortedMap<String, List<String>>> columns();
 
   /** Where sites connect. */
   int port();

@@ -63,6 +63,8 @@ public final class Workbench implements AutoCloseable {
     routes.addAll(tasks.routes());
     routes.add(
         Route.look("/v1/templates", call -> Answer.of(200, Template.all(sites())), Role.OPERATOR));
+    routes.add(
+        Route.look("/v1/catalogue", call -> Answer.of(200, federation.columns()), Role.OPERATOR));
     routes.add(Route.query("/v1/drafts", this::check, Role.OPERATOR));
     routes.add(Route.action("/v1/drafts/resolve", this::resolve, Role.OPERATOR));
     routes.add(

@@ -4,7 +4,11 @@
   about: Teach a pretrained model to label texts, or to find entities in them.
   fields:
     - &name {key: name, label: Job name, type: text, hint: 'Such as heart-study.'}
-    - &sites {key: round.cohort, label: Number of sites, type: number, value: 2, hint: The job waits until so many are connected.}
+    - &purpose {key: purpose, label: Purpose, type: text, optional: true, hint: The sites’ stewards read it first.}
+    - &reference {key: reference, label: Reference, type: text, optional: true, hint: Such as an ethics vote.}
+    - &sites {key: sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
+    - &dataset {key: dataset, label: Data set, type: text, offers: datasets, optional: true, hint: 'If empty, each site’s default data set.'}
+    - &cohort {key: round.cohort, label: Number of sites, type: number, value: 2, hint: The job waits until so many can take part.}
     - key: model.from
       label: Base model
       type: text
@@ -50,7 +54,11 @@
   about: Teach a language model from the sites’ conversations or texts.
   fields:
     - *name
+    - *purpose
+    - *reference
     - *sites
+    - *dataset
+    - *cohort
     - key: model.from
       label: Base model
       type: text
@@ -71,7 +79,11 @@
   about: Odds ratios, coefficients or rate ratios, as from the pooled rows.
   fields:
     - *name
-    - *sites
+    - *purpose
+    - *reference
+    - &members {key: analysis.sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
+    - *dataset
+    - *cohort
     - key: analysis.method
       label: Method
       type: choice
@@ -80,12 +92,11 @@
         - {value: logistic, label: 'Logistic: yes or no'}
         - {value: linear, label: 'Linear: a measurement'}
         - {value: poisson, label: 'Poisson: a count'}
-    - {key: analysis.outcome.name, label: Outcome column, type: text}
+    - {key: analysis.outcome.name, label: Outcome column, type: text, offers: columns}
     - {key: analysis.outcome.values, label: Outcome values, type: list, value: '0, 1', hint: 'Two, the event last: healthy, ill', when: {analysis.method: [logistic]}}
-    - {key: analysis.exposure, label: Exposure column, type: text, optional: true, hint: Such as person-years., when: {analysis.method: [poisson]}}
-    - {key: analysis.covariates, label: Covariates, type: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes'}
+    - {key: analysis.exposure, label: Exposure column, type: text, offers: columns, optional: true, hint: Such as person-years., when: {analysis.method: [poisson]}}
+    - {key: analysis.covariates, label: Covariates, type: columns, offers: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes'}
     - &confidence {key: analysis.confidence, label: Confidence level, type: number, optional: true, advanced: true, hint: 'Default: 0.95'}
-    - &members {key: analysis.sites, label: Only these sites, type: list, optional: true, advanced: true, hint: 'Their names with commas, if not all take part.'}
     - {key: analysis.site-effects, label: Adjust for the site, type: flag, optional: true, advanced: true}
     - *masked
 
@@ -94,7 +105,11 @@
   about: Hazard ratios by Cox regression, or Kaplan–Meier curves.
   fields:
     - *name
-    - *sites
+    - *purpose
+    - *reference
+    - *members
+    - *dataset
+    - *cohort
     - key: analysis.method
       label: Method
       type: choice
@@ -102,13 +117,13 @@
       choices:
         - {value: cox, label: Cox regression}
         - {value: kaplan-meier, label: Kaplan–Meier curves}
-    - {key: analysis.time, label: Time column, type: text, hint: The length of follow-up.}
-    - {key: analysis.event.name, label: Event column, type: text}
+    - {key: analysis.time, label: Time column, type: text, offers: columns, hint: The length of follow-up.}
+    - {key: analysis.event.name, label: Event column, type: text, offers: columns}
     - {key: analysis.event.values, label: Event values, type: list, value: '0, 1', hint: 'Censored first, then the event.'}
-    - {key: analysis.covariates, label: Covariates, type: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes', when: {analysis.method: [cox]}}
+    - {key: analysis.covariates, label: Covariates, type: columns, offers: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes', when: {analysis.method: [cox]}}
     - {key: analysis.grid.step, label: Interval, type: number, hint: 'In the unit of the time column, such as 30 for days.', when: &curves {analysis.method: [kaplan-meier]}}
     - {key: analysis.grid.end, label: End of follow-up, type: number, hint: Later times are censored., when: *curves}
-    - {key: analysis.group.name, label: Group column, type: text, optional: true, hint: For a curve of each group., when: *curves}
+    - {key: analysis.group.name, label: Group column, type: text, offers: columns, optional: true, hint: For a curve of each group., when: *curves}
     - {key: analysis.group.values, label: Groups, type: list, optional: true, hint: 'With commas: placebo, treated', when: *curves}
     - {key: analysis.proportional-hazards-test, label: Test proportional hazards, type: flag, optional: true, when: {analysis.method: [cox]}}
     - key: analysis.cells
@@ -121,5 +136,51 @@
         - {value: pooled, label: The coordinator withholds them from the pooled curves}
         - {value: site, label: 'Each site withholds them, which usually leaves no curve'}
     - *confidence
+    - *masked
+
+- id: predictor
+  title: Predict from a table
+  about: Train a model that predicts one column from the others.
+  fields:
+    - *name
+    - *purpose
+    - *reference
+    - *sites
+    - *dataset
+    - *cohort
+    - key: model.preset
+      label: Model
+      type: choice
+      value: logistic-regression
+      choices:
+        - {value: logistic-regression, label: 'Logistic regression: a class'}
+        - {value: mlp, label: 'Neural network: a class'}
+        - {value: linear-regression, label: 'Linear regression: a number'}
+    - {key: data.label.name, label: Label column, type: text, offers: columns, hint: What the model predicts.}
+    - {key: data.label.classes, label: Classes, type: list, hint: 'With commas: healthy, ill', when: {model.preset: [logistic-regression, mlp]}}
+    - {key: data.label.range, label: Label range, type: range, hint: Such as 0 to 60., when: {model.preset: [linear-regression]}}
+    - {key: data.features, label: Features, type: features, offers: columns, hint: 'Give a category its levels (no, yes), and a number its usual range (20 to 90). “If missing” is imputed for empty cells.'}
+    - {key: rounds, label: Rounds, type: number, value: 20, hint: How often the sites’ updates are averaged.}
+    - {key: local.steps, label: Steps per round, type: number, value: 20, advanced: true}
+    - {key: local.learning-rate, label: Learning rate, type: number, value: '0.02', advanced: true}
+    - {key: local.batch-size, label: Batch size, type: number, value: 64, advanced: true}
+    - *protect
+    - *epsilon
+    - *delta
+    - *masked
+
+- id: table-one
+  title: Table 1
+  about: Describe the study population by means, quartiles and counts.
+  fields:
+    - *name
+    - *purpose
+    - *reference
     - *members
+    - *dataset
+    - *cohort
+    - {key: analysis.method, label: Method, type: choice, value: table-one, choices: [{value: table-one, label: Table 1}]}
+    - {key: analysis.columns, label: Columns, type: columns, offers: columns, hint: 'For a category, list its levels with commas: no, yes'}
+    - {key: analysis.group.name, label: Group column, type: text, offers: columns, optional: true, hint: To compare groups side by side.}
+    - {key: analysis.group.values, label: Groups, type: list, optional: true, hint: 'With commas: placebo, treated'}
     - *masked

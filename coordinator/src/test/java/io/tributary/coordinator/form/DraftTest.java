@@ -43,10 +43,26 @@ class DraftTest {
               Map.of("name", "smoker", "levels", "no, yes,"),
               Map.of("name", " ")));
 
+  private static final Map<String, Object> TABLE =
+      Map.of(
+          "data.label.name",
+          "ill",
+          "data.label.classes",
+          "no, yes",
+          "data.label.range",
+          "0, 60",
+          "data.features",
+          List.of(
+              Map.of("name", "age", "range", "-1.5 to 90", "missing", "50"),
+              Map.of("name", "sex", "levels", "f, m")),
+          "analysis.columns",
+          List.of(Map.of("name", "age")));
+
   private static Draft draft(String template, Map<String, ?> changes) {
     Map<String, Object> values = new HashMap<>();
     Template.named(template).fields().forEach(field -> values.put(field.key(), field.value()));
     values.putAll(TYPED);
+    values.putAll(TABLE);
     values.putAll(changes);
     return Draft.ofForm(template, Json.MAPPER.valueToTree(values), Set.of("earlier"));
   }
@@ -101,6 +117,9 @@ regression | analysis.outcome.values | a, b, c       | two
 regression | analysis.outcome.values | a, a          | twice
 regression | analysis.confidence     | 95            | “Confidence level”
 survival   | analysis.time           | ''            | missing
+          predictor  | dataset                 | My Notes      | “Data set”
+          predictor  | sites                   | a, a          | twice
+          predictor  | data.label.classes      | one           | “Classes”
 """)
   void anErrorStandsAtItsField(String template, String key, String typed, String says) {
     assertThat(draft(template, Map.of(key, typed)).problems())
@@ -168,5 +187,60 @@ survival   | analysis.time           | ''            | missing
         .singleElement()
         .extracting(Draft.Problem::field)
         .isEqualTo(key);
+  }
+
+  @Test
+  void aPredictorIsTheJobThatOneWouldWrite() {
+    assertThat(
+            JobSpec.fromYaml(
+                draft(
+                        "predictor",
+                        Map.of(
+                            "purpose", "Triage: who is ill?", "sites", "b, a", "dataset", "visits"))
+                    .yaml()))
+        .isEqualTo(
+            JobSpec.fromYaml(
+                """
+  name: study
+  purpose: 'Triage: who is ill?'
+  sites: [a, b]
+  dataset: visits
+  rounds: 20
+  round: {cohort: 2}
+  model: {preset: logistic-regression}
+  local: {steps: 20, learning-rate: 0.02, batch-size: 64}
+  data:
+    label: {name: ill, classes: [no, yes]}
+    features: [{name: age, range: [-1.5, 90], gap: 50}, {name: sex, values: [f, m]}]
+  """));
+  }
+
+  @Test
+  void keysThatOlderSitesRejectAreWrittenOnlyIfFilledIn() {
+    for (Template template : Template.all(2)) {
+      assertThat(draft(template.id(), Map.of("purpose", " ")).yaml())
+          .doesNotContain("purpose", "reference", "dataset", "sites");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', '', either levels",
+    "'a, b', '1, 2', either levels",
+    "'', 20-90, two numbers",
+    "'', 1 to x, must be a number",
+    "'', 9 to 1, range"
+  })
+  void aWrongFeatureIsExplainedAtItsField(String levels, String range, String says) {
+    assertThat(
+            draft(
+                    "predictor",
+                    Map.of(
+                        "data.features",
+                        List.of(Map.of("name", "age", "levels", levels, "range", range))))
+                .problems())
+        .singleElement()
+        .asString()
+        .contains("field=data.features", says);
   }
 }

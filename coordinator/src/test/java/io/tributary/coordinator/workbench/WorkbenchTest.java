@@ -22,6 +22,8 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,6 +39,11 @@ class WorkbenchTest {
 
   /** Each job's name is its state. */
   private record Fixed(Set<String> jobNames, int connectedSites, int port) implements Federation {
+    @Override
+    public SortedMap<String, SortedMap<String, List<String>>> columns() {
+      return new TreeMap<>();
+    }
+
     @Override
     public Federation.Job job(String name) {
       return new Federation.Job(WRITER, name, 1, "models");

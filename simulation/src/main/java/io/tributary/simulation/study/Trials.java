@@ -228,8 +228,7 @@ public record Trials(String name, List<Trial> runs) {
     return new Sheet.Chart(
         score + ", mean over the seeds",
         false,
-        lines.isEmpty() ? List.of(new Sheet.Series("", List.of())) : lines,
-        List.of());
+        lines.isEmpty() ? List.of(new Sheet.Series("", List.of())) : lines);
   }
 
   /** A row for each run, with all digits in its CSV. */

@@ -7,6 +7,7 @@ import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.TreeRules;
+import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.ClassScores;
 import io.tributary.common.scores.Interval;
@@ -140,14 +141,14 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
         validation.add(new Sheet.Point(iteration, loss.validation(), iteration > 0));
       }
     }
-    return new Sheet.Chart(
+    return new LargeChart(
         "Learning curve: " + found.metric() + " by boosting round",
+        "Lower is better.",
         false,
         Stream.of(
                 new Sheet.Series("validation", validation), new Sheet.Series("training", training))
             .filter(line -> !line.points().isEmpty())
-            .toList(),
-        List.of());
+            .toList());
   }
 
   @Override

@@ -18,7 +18,9 @@ import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.wire.AdminHttp;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
+import io.tributary.coordinator.internal.reports.ComparedJobs;
 import io.tributary.coordinator.internal.reports.JobFigures;
+import io.tributary.coordinator.internal.reports.JobOverview;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobViews;
@@ -58,8 +60,8 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
   public record Books(
       Audit audit, Ledger ledger, Path home, Path authority, CertifiedPeople people) {}
 
-  /** Jobs whose sheets are remembered. */
-  private static final int MAX_SHEETS = 4;
+  /** Jobs whose sheets are remembered: each open tab may show another. */
+  private static final int MAX_SHEETS = 24;
 
   private final Jobs jobs;
   private final Books books;
@@ -92,6 +94,30 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
     this.sites = sites;
     this.newSheet = newSheet;
     this.ready = ready;
+    pageRoutes.addAll(overviewRoutes());
+  }
+
+  /** Their answers name sites, so they are not for stewards. */
+  private List<Route> overviewRoutes() {
+    Role[] watchers = {Role.OPERATOR, Role.AUDITOR, Role.VIEWER};
+    JobOverview overview = new JobOverview(books.ledger(), this::status);
+    ComparedJobs comparison = new ComparedJobs(books.ledger());
+    return List.of(
+        Route.look(
+            "/v1/overview/N",
+            call -> Answer.of(200, overview.since(call.number(), PageServer.soon(jobs.list()))),
+            watchers),
+        Route.look(
+            "/v1/comparison/NAME",
+            call ->
+                Answer.of(
+                    200,
+                    comparison
+                        .of(List.of(call.name().split(",", -1)), PageServer.soon(jobs.list()))
+                        .stream()
+                        .map(Sheet.Section::html)
+                        .toList()),
+            watchers));
   }
 
   @Override
@@ -106,13 +132,17 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
     return all.stream()
         .filter(job -> job.job().equals(wanted))
         .findFirst()
-        .or(() -> watched(all).stream().findFirst())
+        .or(() -> wanted.isEmpty() ? watched(all).stream().findFirst() : Optional.empty())
         .map(
             job ->
                 sheets
-                    .computeIfAbsent(job.job(), newSheet)
+                    .computeIfAbsent(job.runId(), any -> newSheet.apply(job.job()))
                     .live(job, status(job), all, PageServer.soon(words)))
-        .orElseGet(() -> LiveSheet.withoutJobs(PageServer.soon(words)));
+        .orElseGet(
+            () ->
+                wanted.isEmpty()
+                    ? LiveSheet.withoutJobs(PageServer.soon(words))
+                    : LiveSheet.unknown(wanted));
   }
 
   /** The jobs that run, or else the newest. */
@@ -124,7 +154,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
   /** That of a job at rest is read from the ledger, so only once. */
   private JobStatus status(JobView job) {
     Function<JobView, JobStatus> ask = any -> PageServer.soon(jobs.show(job.job())).status();
-    if (!job.state().equals("running")) {
+    if (!job.state().equals("running") || Boolean.TRUE.equals(job.waitsForSites())) {
       return resting.computeIfAbsent(job, ask);
     }
     JobStatus first = PageServer.soon(jobs.status()); // from memory; most often the only job
@@ -153,7 +183,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
           (site, word) ->
               into.gauge(
                   "site.silence.seconds",
-                  "Since the last word of a site",
+                  "Since a site was last seen",
                   word.seconds(),
                   "site",
                   site));

@@ -6,7 +6,9 @@ import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.workbench.Federation;
+import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +34,11 @@ public record ServedFederation(Jobs jobs, Sites sites, IntSupplier wirePort) imp
   @Override
   public int connectedSites() {
     return (int) await(sites.list()).stream().filter(SiteView::connected).count();
+  }
+
+  @Override
+  public SortedMap<String, SortedMap<String, List<String>>> columns() {
+    return sites.catalogues().columns();
   }
 
   @Override

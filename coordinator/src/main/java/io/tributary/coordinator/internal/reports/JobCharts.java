@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Chart;
 import io.tributary.common.page.Sheet.Point;
@@ -22,11 +23,11 @@ import java.util.stream.Stream;
  */
 final class JobCharts {
 
-  /** More thin lines would hide each other. */
+  /** More lines would hide each other. */
   private static final int MOST_SITE_LINES = 32;
 
-  private static final String LOSS = "all sites; lower is better";
-  private static final String SECONDS = "in all";
+  private static final String LOSS = "all sites";
+  private static final String SECONDS = "total";
   private static final String OVERHEAD = "overhead";
   private static final String UP = "from sites";
   private static final String DOWN = "to sites";
@@ -75,31 +76,41 @@ final class JobCharts {
   private List<Section> charts(List<RoundRecord> records) {
     // A live history has only the newest rounds.
     String cut = records.isEmpty() || records.get(0).round() <= 1 ? "" : ", newest rounds";
-    List<Section> charts =
-        new ArrayList<>(
-            List.of(
-                new Chart(
-                    (job.protectsRecords() ? "Validation loss, with noise" : "Validation loss")
-                        + cut,
-                    false,
-                    series(LOSS),
-                    job.protectsRecords() || bySite.size() > MOST_SITE_LINES
-                        ? List.of()
-                        : bySite.entrySet().stream()
-                            .map(site -> new Series(site.getKey(), List.copyOf(site.getValue())))
-                            .toList())));
+    List<Section> charts = new ArrayList<>(List.of(lossChart(cut)));
     if (!line(JobFigures.scoreName(job)).isEmpty()) {
       charts.add(
           new Chart(
               "Validation " + JobFigures.scoreName(job) + cut,
               false,
-              series(JobFigures.scoreName(job)),
-              List.of()));
+              series(JobFigures.scoreName(job))));
     }
-    charts.add(new Chart("Seconds a round" + cut, true, series(SECONDS, OVERHEAD), List.of()));
-    charts.add(
-        new Chart((large ? "MB a round" : "kB a round") + cut, true, series(UP, DOWN), List.of()));
+    charts.add(new Chart("Seconds per round" + cut, true, series(SECONDS, OVERHEAD)));
+    charts.add(new Chart((large ? "MB per round" : "kB per round") + cut, true, series(UP, DOWN)));
     return charts;
+  }
+
+  private Section lossChart(String cut) {
+    List<Series> curves = new ArrayList<>(series(LOSS));
+    String caption = "Lower is better.";
+    if (bySite.size() > MOST_SITE_LINES) {
+      caption += " With more than " + MOST_SITE_LINES + " sites, single sites are not drawn.";
+    } else if (!job.protectsRecords()) {
+      bySite.forEach((site, points) -> curves.add(new Series(site, List.copyOf(points))));
+    }
+    if (line(LOSS).stream().skip(1).anyMatch(point -> !point.joined())) {
+      caption += " The curve breaks where the sites or their validation sets changed.";
+    }
+    return new LargeChart(
+        (job.protectsRecords() ? "Validation loss, with noise" : "Validation loss") + cut,
+        caption,
+        true,
+        curves);
+  }
+
+  /** The loss and the score over all sites, by their names. */
+  Map<String, List<Point>> pooled() {
+    String score = JobFigures.scoreName(job);
+    return Map.of("loss", List.copyOf(line(LOSS)), score, List.copyOf(line(score)));
   }
 
   /** Plots the records that are new, and forgets the points of those that are gone. */
@@ -121,7 +132,8 @@ final class JobCharts {
     history = records;
   }
 
-  private void plot(RoundRecord record) {
+  /** Adds the next record. */
+  void plot(RoundRecord record) {
     List<Object> judges = new ArrayList<>();
     for (RoundRecord.SiteLoss site :
         record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {

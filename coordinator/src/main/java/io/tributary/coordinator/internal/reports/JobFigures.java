@@ -17,6 +17,7 @@ import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.RoundRecord;
@@ -25,6 +26,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -49,6 +51,13 @@ public final class JobFigures {
                 usage("there is no job " + OneLine.of(name) + ": `tributary job list` shows all"));
   }
 
+  /** The sites to which a job is limited; empty if it asks all. */
+  static List<String> namedSites(JobSpec job) {
+    List<String> named =
+        job.sites() == null && job.analysis() != null ? job.analysis().sites() : job.sites();
+    return named == null ? List.of() : named;
+  }
+
   Section yaml() {
     if (job.analysis() != null) { // its keys of training are placeholders
       Map<String, Object> keys =
@@ -65,6 +74,11 @@ public final class JobFigures {
       if (job.privacy() != null) {
         keys.put("privacy", job.privacy());
       }
+      keys.put("purpose", job.purpose());
+      keys.put("reference", job.reference());
+      keys.put("dataset", job.dataset());
+      keys.put("sites", job.sites());
+      keys.values().removeIf(Objects::isNull);
       return new Sheet.Text("The job", ConfigReader.toYaml(keys));
     }
     return new Sheet.Text("The job, with all defaults", ConfigReader.toYaml(job));
@@ -88,7 +102,7 @@ public final class JobFigures {
   static Look look(String state) {
     return switch (state) {
       case "completed" -> Look.GOOD;
-      case "paused", "stopped", "late" -> Look.WARN;
+      case "waiting", "paused", "stopped", "late" -> Look.WARN;
       case "failed", "aborted", "dropped", "refused" -> Look.BAD;
       default -> Look.PLAIN;
     };
@@ -100,20 +114,16 @@ public final class JobFigures {
     }
     Optional<Scores> scores = kept.map(record -> record.heldOut().scores());
     return facts(
-        "cohort",
-        job.round().cohort(),
-        "quorum",
-        job.round().quorum(),
         job.keep() == JobSpec.Keep.BEST && kept.isPresent()
             ? "validation loss of round " + kept.get().round()
             : "validation loss",
-        kept.map(record -> record.heldOut().loss()).orElse(null),
+        kept.map(record -> record.heldOut().loss()).map(JobFigures::large).orElse(null),
         "F1",
-        scores.map(Scores::f1).orElse(null),
+        scores.map(Scores::f1).map(JobFigures::large).orElse(null),
         "precision",
-        scores.map(Scores::precision).orElse(null),
+        scores.map(Scores::precision).map(JobFigures::large).orElse(null),
         "recall",
-        scores.map(Scores::recall).orElse(null),
+        scores.map(Scores::recall).map(JobFigures::large).orElse(null),
         "accuracy",
         job.protectsRecords()
             ? "not reported: private"
@@ -123,11 +133,50 @@ public final class JobFigures {
         "AUC",
         scores.map(of -> withInterval(of.auc(), of.aucInterval())).orElse(null),
         "RMSE",
-        scores.map(Scores::rmse).orElse(null));
+        scores.map(Scores::rmse).map(JobFigures::large).orElse(null));
   }
 
-  private static String withInterval(Double score, Interval interval) {
-    return score == null ? null : Scores.shown(score, interval);
+  private static Cell withInterval(Double score, Interval interval) {
+    return score == null ? null : large(Scores.shown(score, interval));
+  }
+
+  private static Cell large(Object score) {
+    return Cell.of(score, Look.SCORE);
+  }
+
+  /** Who asked whom, and why. */
+  Map<String, Cell> study(JobView view) {
+    return facts(
+        "purpose",
+        job.purpose(),
+        "reference",
+        job.reference(),
+        "data set",
+        job.dataset(),
+        "owner",
+        view.submittedBy(),
+        "submitted",
+        view.submittedAt());
+  }
+
+  /** How many sites a round takes, and what protects their updates. */
+  Section settings(List<RoundRecord> records) {
+    Map<String, Cell> settings = protection(records);
+    settings.putAll(facts("sites per round", job.round().cohort(), "quorum", job.round().quorum()));
+    return new Sheet.Facts("Privacy and participation", settings);
+  }
+
+  /** A table whose CSV file has the column names that scripts know from earlier releases. */
+  static Sheet.Table table(String title, List<String> heads, List<List<Object>> rows) {
+    return new Sheet.Table(
+        title,
+        heads,
+        rows,
+        heads.stream()
+            .map(
+                head ->
+                    head.replace("validation ", "held-out ").replace("last error", "last trouble"))
+            .toList());
   }
 
   /** What speaks against the model of a completed job. */
@@ -173,14 +222,14 @@ public final class JobFigures {
                           record.reason()))
               .toList());
     }
-    return new Sheet.Table(
+    return table(
         "Rounds",
         List.of(
             "round",
             "outcome",
             "updates",
             "asked",
-            "held-out loss",
+            "validation loss",
             scoreName(job),
             "AUC",
             "seconds",
@@ -211,7 +260,7 @@ public final class JobFigures {
   }
 
   /** What protects the updates, after these rounds. */
-  Map<String, Cell> protection(List<RoundRecord> records) {
+  private Map<String, Cell> protection(List<RoundRecord> records) {
     String privacy =
         job.protectsRecords()
             ? spent(records.isEmpty() ? 0 : records.get(records.size() - 1).round() + 1)
@@ -220,7 +269,7 @@ public final class JobFigures {
         JobMasks.members(ledger, row)
             .map(
                 members ->
-                    "secure aggregation: updates are masked, in sums of at least %d; %d of the members %s open a sum. Weights, metrics and evaluations are not masked"
+                    "the coordinator sees only sums of at least %d updates; it takes %d of the committee (%s) to reveal a sum. Weights, metrics and evaluations are not hidden"
                         .formatted(
                             job.round().quorum(),
                             members.threshold(),
@@ -229,9 +278,9 @@ public final class JobFigures {
                                 .collect(Collectors.joining(", "))))
             .orElse(
                 job.masksUpdates()
-                    ? "no members yet, or a simulation that leaves secure aggregation out"
+                    ? "no committee yet, or a simulation that leaves secure aggregation out"
                     : "none: the coordinator sees each update");
-    return facts("privacy", privacy, "masks", masks);
+    return facts("differential privacy", privacy, "secure aggregation", masks);
   }
 
   /**

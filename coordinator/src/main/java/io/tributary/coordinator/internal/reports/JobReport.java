@@ -12,6 +12,7 @@ import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.Sha256;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
@@ -42,6 +43,7 @@ public final class JobReport {
   private final Path home;
   private final VerifiedLog signed;
   private final int published;
+  private final JobView view;
   private final List<RoundRecord> history;
 
   public JobReport(Path home, Ledger ledger, String name, X509Certificate root) {
@@ -51,6 +53,7 @@ public final class JobReport {
     this.signed = new VerifiedLog(ledger, row, root);
     this.published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
     this.history = JobViews.records(ledger, row);
+    this.view = new JobViews(ledger, home, each -> JobViews.label(each.state())).of(row);
   }
 
   public List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
@@ -73,7 +76,8 @@ public final class JobReport {
             row.name(),
             figures.state(JobViews.label(row.state()), published, row.reason()),
             List.of(),
-            figures.protection(history)));
+            figures.study(view)));
+    JobWaits.absent(view).ifPresent(sections::add);
     Optional<RoundRecord> last =
         row.state() == JobState.COMPLETED
             ? history.stream().reduce((earlier, later) -> later)
@@ -96,7 +100,13 @@ public final class JobReport {
                 JobResults.report(
                         CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
                     .report(evidence)));
-    sections.addAll(List.of(log, origin(last, about), figures.rounds(history), figures.yaml()));
+    sections.addAll(
+        List.of(
+            figures.settings(history),
+            log,
+            origin(last, about),
+            figures.rounds(history),
+            figures.yaml()));
     return new Sheet(sections);
   }
 
@@ -106,6 +116,7 @@ public final class JobReport {
     Section log = verifiedLog();
     JobCharts charts = new JobCharts(job);
     List<Section> sections = new ArrayList<>(charts.draw(history));
+    JobWaits.absent(view).ifPresent(absent -> sections.add(0, absent));
     if (job.asksStatistics()) { // it has no loss and no model to tell of
       sections.add(
           0, new Sheet.Head(job.name(), Cell.of(state), List.of(), facts("run", row.runId())));
@@ -115,7 +126,7 @@ public final class JobReport {
         new BestRound(job, history).kept(row.state() == JobState.COMPLETED);
     JobFigures figures = new JobFigures(ledger, row);
     Map<String, Cell> results = figures.results(kept);
-    results.putAll(figures.protection(history));
+    results.putAll(figures.study(view));
     if (row.state() == JobState.COMPLETED) {
       sections.addAll(0, figures.warnings(history));
     }
@@ -127,6 +138,7 @@ public final class JobReport {
     sections.addAll(
         List.of(
             sites(kept, charts.troubles()),
+            figures.settings(history),
             log,
             origin(kept, about),
             figures.rounds(history),
@@ -197,16 +209,16 @@ public final class JobReport {
                   scores.map(Scores::auc).orElse(null),
                   troubles.get(name)));
         });
-    return new Sheet.Table(
+    return JobFigures.table(
         "Sites",
         List.of(
             "site",
             "updates",
-            "held-out examples",
+            "validation examples",
             "loss",
             JobFigures.scoreName(row.spec()),
             "AUC",
-            "last trouble"),
+            "last error"),
         sites);
   }
 

@@ -3,76 +3,118 @@ package io.tributary.coordinator.internal.reports;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.scheduling.Sites;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.ledger.JobState;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
+import java.util.Set;
+import java.util.TreeMap;
 
-/** Says on the live page why a job does not advance, and what would help. */
+/** Says why a job does not advance, and which sites it has gone without. */
 final class JobWaits {
+  private static final Set<String> ENDED = JobViews.labels(JobState.ENDED);
+
   private JobWaits() {}
 
-  /** Empty if nothing holds it up. */
-  static Optional<Sheet.Section> of(
-      int cohort,
-      JobView view,
-      JobStatus status,
-      List<JobView> all,
-      SortedMap<String, Sites.LastWord> words) {
-    List<String> reasons =
-        switch (view.state()) {
+  /** The job's state for people. To programs, a job that has stepped aside is still running. */
+  static String state(JobView view) {
+    return view.state().equals("running") && lacksSites(view) ? "waiting" : view.state();
+  }
+
+  static boolean lacksSites(JobView view) {
+    return Boolean.TRUE.equals(view.waitsForSites());
+  }
+
+  /** The one cause that holds a job up, and what would help. Empty if there is none. */
+  static Optional<Sheet.Section> of(JobView view, JobStatus status, List<JobView> all) {
+    List<String> paragraphs =
+        switch (state(view)) {
           case "queued" -> queued(all);
-          case "running" -> running(cohort, status, words);
+          case "waiting" ->
+              lacking(
+                  view,
+                  "The job waits for sites",
+                  "It goes on by itself when enough sites can take part. Other jobs run meanwhile.");
+          case "running" -> running(view, status);
           default -> List.of();
         };
-    return reasons.isEmpty()
+    return paragraphs.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Sheet.Prose("Why it waits", Sheet.Look.PLAIN, reasons));
+        : Optional.of(
+            new Sheet.Prose(
+                "Why it waits",
+                view.state().equals("queued") ? Sheet.Look.PLAIN : Sheet.Look.WARN,
+                paragraphs));
+  }
+
+  /** The sites that a job goes or went without, each with its reason. */
+  static Optional<Sheet.Section> absent(JobView view) {
+    List<String> missing = missing(view, "");
+    String title =
+        ENDED.contains(view.state()) && !lacksSites(view)
+            ? "Sites that took no part"
+            : "Missing sites";
+    return missing.isEmpty() || view.state().equals("queued")
+        ? Optional.empty()
+        : Optional.of(new Sheet.Prose(title, Sheet.Look.WARN, missing));
   }
 
   private static List<String> queued(List<JobView> all) {
     List<String> running =
-        all.stream().filter(job -> job.state().equals("running")).map(JobView::job).toList();
+        all.stream().filter(job -> state(job).equals("running")).map(JobView::job).toList();
     return running.isEmpty()
         ? List.of()
         : List.of(
             "The coordinator is busy with "
-                + names(running)
-                + ". The queue moves on when a job ends or is paused.");
+                + OneLine.of(String.join(", ", running))
+                + ". The queue moves on when a job ends, is paused, or waits for sites.");
   }
 
-  private static List<String> running(
-      int cohort, JobStatus status, SortedMap<String, Sites.LastWord> words) {
-    List<String> reasons = new ArrayList<>();
-    JobStatus.Waiting waiting = status.waiting();
-    if (waiting != null || "gathering".equals(status.phase())) {
-      List<String> away =
-          words.entrySet().stream()
-              .filter(site -> !site.getValue().connected())
-              .map(Map.Entry::getKey)
-              .toList();
-      int connected = words.size() - away.size();
-      int needed = waiting == null ? cohort : waiting.needed();
-      reasons.add(
-          "Sites needed: %s. Connected: %s.%s"
-              .formatted(needed, connected, away.isEmpty() ? "" : " Away: " + names(away) + "."));
-      reasons.add(
-          connected < needed
-              ? "Ask the missing sites to start their clients, or invite more. If that takes long, pause the job, so that it does not give up."
-              : "Not all of them can take part now.");
+  private static List<String> running(JobView view, JobStatus status) {
+    String reason = Objects.requireNonNullElse(status.reason(), "");
+    if (status.waiting() != null
+        || "gathering".equals(status.phase())
+        || reason.startsWith("waits")) {
+      return lacking(
+          view,
+          reason.isEmpty() ? "The job waits for sites" : reason,
+          "It goes on when enough sites can take part.");
     }
-    if (status.reason() != null && (!reasons.isEmpty() || status.reason().startsWith("waits"))) {
-      reasons.add("The job " + status.reason());
-    } else if (status.reason() != null && "opening".equals(status.phase())) {
-      reasons.add("The sum of secure aggregation is being unmasked: " + status.reason());
-    }
-    return reasons;
+    return !reason.isEmpty() && "opening".equals(status.phase())
+        ? List.of("Secure aggregation is revealing the sum: " + reason)
+        : List.of();
   }
 
-  private static String names(List<String> names) {
-    return OneLine.of(String.join(", ", names));
+  private static List<String> lacking(JobView view, String otherwise, String outlook) {
+    String cause = Objects.requireNonNullElse(view.reason(), otherwise);
+    List<String> paragraphs = new ArrayList<>();
+    paragraphs.add(cause.startsWith("waits") ? "The job " + cause : cause);
+    paragraphs.addAll(missing(view, cause));
+    paragraphs.add(outlook);
+    return paragraphs;
+  }
+
+  /** One line for each reason with its sites, without those of which {@code said} tells already. */
+  private static List<String> missing(JobView view, String said) {
+    if (view.missingSites() == null) {
+      return List.of();
+    }
+    List<String> words = List.of(said.split("[^\\w.-]+", -1));
+    Map<String, List<String>> byReason = new LinkedHashMap<>();
+    new TreeMap<>(view.missingSites())
+        .forEach(
+            (site, reason) -> {
+              if (!words.contains(site) || !said.contains(reason)) {
+                byReason.computeIfAbsent(reason, any -> new ArrayList<>()).add(site);
+              }
+            });
+    return byReason.entrySet().stream()
+        .map(group -> String.join(", ", group.getValue()) + ": " + group.getKey())
+        .toList();
   }
 }

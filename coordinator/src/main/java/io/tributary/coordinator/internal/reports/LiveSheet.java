@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.reports;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** A job's live page. Used by one thread at a time. */
 public final class LiveSheet {
@@ -41,7 +43,7 @@ public final class LiveSheet {
   private List<RoundRecord> history;
   private List<Section> drawn;
   private Section rounds;
-  private Map<String, Cell> protection;
+  private Section settings;
 
   public LiveSheet(Ledger ledger, String name, X509Certificate root) {
     JobRow row = JobFigures.named(ledger, name);
@@ -60,14 +62,18 @@ public final class LiveSheet {
                 Cell.of("No job was submitted yet."),
                 List.of("invite", "submit"),
                 Map.of()),
-            new Sheet.Prose(
-                "How a study goes",
-                Look.PLAIN,
-                List.of(
-                    "1. Invite each site. It joins with one command, and its data stays there.",
-                    "2. Start a job: fine-tune a model, fit a regression, or analyse survival.",
-                    "3. Watch it here. Then try the model, and download it with the report.")),
             LiveTables.sites(List.of(), words, Map.of(), Look.PLAIN, "idle")));
+  }
+
+  /** What a link shows whose job is misspelt or deleted. */
+  public static Sheet unknown(String name) {
+    return new Sheet(
+        List.of(
+            new Sheet.Head(
+                OneLine.of(name),
+                Cell.of("There is no job of this name.", Look.WARN),
+                List.of(),
+                Map.of())));
   }
 
   public Sheet live(
@@ -80,51 +86,69 @@ public final class LiveSheet {
       history = status.history();
       drawn = charts.draw(history);
       rounds = figures.rounds(newest);
-      protection = figures.protection(history);
+      settings = figures.settings(history);
     }
-    boolean running = view.state().equals("running");
-    List<String> verbs =
-        Set.of("running", "queued", "pausing", "paused").contains(view.state())
-            ? List.of(view.state().equals("paused") ? "resume" : "pause", "stop", "clone")
-            : List.of("clone");
-    Map<String, Cell> facts =
-        facts(
-            "ends in",
-            running && job.analysis() == null ? timeLeft(view, status) : null,
-            "sites connected",
-            words.values().stream().filter(Sites.LastWord::connected).count(),
-            "this round",
-            running ? phase(status) : null);
-    facts.putAll(figures.results(kept(view)));
-    facts.putAll(protection);
-    List<Section> sections =
-        new ArrayList<>(
-            List.of(
-                new Sheet.Head(
-                    job.name(),
-                    figures.state(
-                        view.state(), running ? status.round() : view.round(), view.reason()),
-                    verbs,
-                    facts)));
-    JobWaits.of(job.round().cohort(), view, status, all, words).ifPresent(sections::add);
+    Optional<Section> wait = JobWaits.of(view, status, all);
+    List<Section> sections = new ArrayList<>(List.of(head(view, status, wait.isPresent())));
+    wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
     sections.addAll(conclusion(view));
-    sections.addAll(drawn);
-    boolean othersRun =
-        all.stream().anyMatch(other -> other.state().equals("running") && !other.equals(view));
-    sections.addAll(
-        List.of(
-            LiveTables.sites(
-                status.sites(),
-                words,
-                charts.troubles(),
-                running ? Look.BAD : Look.PLAIN,
-                othersRun ? "no task of this job" : "idle"),
-            log.advance(view.round()),
-            rounds));
+    List<Section> curves = history.isEmpty() ? List.of() : drawn;
+    curves.stream().limit(1).forEach(sections::add);
+    sections.add(sites(view, status, all, words)); // the page puts the downloads before it
+    curves.stream().skip(1).forEach(sections::add);
     sections.addAll(JobFigures.calibration(kept(view)));
-    sections.addAll(LiveTables.queue(all));
-    sections.add(yaml);
+    sections.addAll(List.of(rounds, settings, log.advance(view.round()), yaml));
     return new Sheet(sections);
+  }
+
+  /** Leaves the job's reason out if the next section gives it. */
+  private Section head(JobView view, JobStatus status, boolean explainedBelow) {
+    String state = JobWaits.state(view);
+    boolean running = state.equals("running");
+    List<String> verbs =
+        switch (state) {
+          case "running", "waiting", "queued", "pausing" -> List.of("pause", "stop", "clone");
+          case "paused" -> List.of("resume", "stop", "clone");
+          case "failed" ->
+              JobWaits.lacksSites(view) ? List.of("resume", "clone") : List.of("clone");
+          default -> List.of("clone");
+        };
+    Map<String, Cell> facts = figures.results(kept(view));
+    if (running) {
+      facts.putAll(
+          facts(
+              "this round",
+              phase(status),
+              "ends in",
+              job.analysis() == null ? timeLeft(view, status) : null));
+    }
+    facts.putAll(figures.study(view));
+    return new Sheet.Head(
+        job.name(),
+        figures.state(
+            state, running ? status.round() : view.round(), explainedBelow ? null : view.reason()),
+        verbs,
+        facts);
+  }
+
+  private Section sites(
+      JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
+    List<String> named = JobFigures.namedSites(job);
+    SortedMap<String, Sites.LastWord> own = new TreeMap<>(words);
+    if (!named.isEmpty()) {
+      own.keySet().retainAll(Set.copyOf(named));
+    }
+    boolean othersRun =
+        all.stream()
+            .anyMatch(other -> JobWaits.state(other).equals("running") && !other.equals(view));
+    return LiveTables.sites(
+        status.sites().stream()
+            .filter(site -> named.isEmpty() || named.contains(site.site()))
+            .toList(),
+        own,
+        charts.troubles(),
+        view.state().equals("running") ? Look.BAD : Look.PLAIN,
+        othersRun ? "no task of this job" : "idle");
   }
 
   /**
@@ -179,12 +203,7 @@ public final class LiveSheet {
     JobStatus.Waiting waiting = status.waiting();
     if (waiting != null) {
       return Cell.of(
-          "waits: "
-              + waiting.there()
-              + " of "
-              + waiting.needed()
-              + " sites can take part; gives up in "
-              + Sheet.duration(waiting.millisLeft() / 1_000),
+          "waits for sites: " + waiting.there() + " of " + waiting.needed() + " can take part",
           Look.WARN);
     }
     if ("gathering".equals(status.phase())) {
@@ -196,7 +215,10 @@ public final class LiveSheet {
             .count();
     return status.state().equals("training")
         ? Cell.of(
-            in + " of " + job.round().cohort() + " updates",
+            in
+                + " of "
+                + job.round().cohort()
+                + (job.round().cohort() == 1 ? " update" : " updates"),
             in >= job.round().quorum() ? Look.GOOD : Look.PLAIN)
         : Cell.of(status.state());
   }

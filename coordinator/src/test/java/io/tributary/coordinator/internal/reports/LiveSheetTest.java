@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.JobStatus;
@@ -13,19 +14,22 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.MemoryLedger;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What the live page shows of a history that has only the newest rounds. */
 class LiveSheetTest {
-  private static final JobSpec JOB =
+  static final JobSpec JOB =
       JobSpec.fromYaml(
           "{name: t, rounds: 300, keep: best, round: {cohort: 2}, local: {learning-rate: 1, steps:"
               + " 1}, model: {preset: gpt-tiny}}");
 
-  private static RoundRecord round(int round, double loss) {
+  static RoundRecord round(int round, double loss) {
     RoundRecord.HeldOut heldOut = new RoundRecord.HeldOut(loss, 0, 0, "", List.of());
     return new RoundRecord(
         "t",
@@ -65,6 +69,13 @@ class LiveSheetTest {
     return sheet.live(view, status, List.of(view), new TreeMap<>()).sections();
   }
 
+  private static Stream<Sheet.Series> lines(Sheet.Section section) {
+    if (section instanceof LargeChart large) {
+      return large.lines().stream();
+    }
+    return section instanceof Sheet.Chart chart ? chart.lines().stream() : Stream.empty();
+  }
+
   /** The history has only the last two rounds. */
   private static String head(String state, String model) {
     return live(sheet(), state, model, List.of(round(299, 1.25), round(300, 1.5)))
@@ -80,11 +91,9 @@ class LiveSheetTest {
       List<RoundRecord> history = rounds.stream().map(round -> round(round, round)).toList();
       assertThat(
               live(sheet, "running", null, history).stream()
-                  .filter(Sheet.Chart.class::isInstance)
-                  .flatMap(chart -> ((Sheet.Chart) chart).lines().stream())
+                  .flatMap(LiveSheetTest::lines)
                   .map(line -> line.points().stream().map(Sheet.Point::round).toList()))
-          .hasSize(5)
-          .containsOnly(rounds);
+          .containsExactlyElementsOf(Collections.nCopies(rounds.isEmpty() ? 0 : 5, rounds));
     }
   }
 
@@ -97,5 +106,72 @@ class LiveSheetTest {
   @Test
   void noOtherRoundStandsInForABestOneThatIsOlderThanTheHistory() {
     assertThat(head("completed", "model 7")).doesNotContain("validation loss");
+  }
+
+  private static Sheet withoutSouth(String state, String reason, Boolean waits) {
+    JobView view =
+        new JobView(
+            "t",
+            "t.0badcafe",
+            state,
+            reason,
+            3,
+            300,
+            null,
+            null,
+            "",
+            null,
+            "ada",
+            List.of("north"),
+            Map.of("south", "away"),
+            waits);
+    JobStatus status =
+        new JobStatus(
+            "t",
+            state,
+            "waits for the steward of west",
+            3,
+            300,
+            null,
+            null,
+            null,
+            null,
+            List.of(),
+            List.of(),
+            0,
+            0,
+            0,
+            null);
+    return sheet().live(view, status, List.of(view), new TreeMap<>());
+  }
+
+  @Test
+  void aJobThatLacksSitesNamesThemAtTheTopWithOneCause() {
+    Sheet sheet = withoutSouth("running", "waits for 1 more site", true);
+    assertThat(sheet.sections().get(0).markdown()).contains("Round 3 of 300, waiting");
+    assertThat(sheet.sections().get(1).markdown()).contains("south: away");
+    assertThat(sheet.markdown()).containsOnlyOnce("1 more site").doesNotContain("west");
+  }
+
+  @Test
+  void onlyAJobThatFailedForLackOfSitesCanBeResumed() {
+    assertThat(withoutSouth("failed", "south is away", true).html()).contains("data-verb='resume'");
+    assertThat(withoutSouth("failed", "it diverged", null).html())
+        .doesNotContain("data-verb='resume'");
+  }
+
+  @Test
+  void aFinishedJobSaysWhichSitesTookNoPartInTheFieldsWords() {
+    Sheet sheet = withoutSouth("completed", null, null);
+    assertThat(sheet.markdown())
+        .contains("## Sites that took no part\n\nsouth: away")
+        .doesNotContain("last word", "trouble", "masks", "held-out ", "folded");
+    assertThat(sheet.sections())
+        .filteredOn(section -> section.title().equals("Rounds"))
+        .map(table -> ((Sheet.Table) table).csv())
+        .singleElement()
+        .asString()
+        .as("scripts read this column")
+        .contains("\"held-out loss\"");
   }
 }

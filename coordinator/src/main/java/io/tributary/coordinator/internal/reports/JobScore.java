@@ -1,0 +1,113 @@
+package io.tributary.coordinator.internal.reports;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.tributary.common.analysis.result.BoostedTrees;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.Json;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.LedgerException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How good a job's model is on the validation sets.
+ *
+ * @param name of the value, such as accuracy
+ * @param value absent if the job reports only a loss
+ * @param noisy whether differential privacy has added noise to the loss
+ */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record JobScore(String name, @Nullable Double value, @Nullable Double loss, boolean noisy) {
+  private static final Logger LOG = LoggerFactory.getLogger(JobScore.class);
+
+  static Optional<JobScore> ofNewest(JobSpec job, List<RoundRecord> history) {
+    return first(job, backwards(history));
+  }
+
+  /**
+   * Of the model that a job keeps. One damaged job must not hide the others, so it has no score.
+   */
+  static Optional<JobScore> stored(JobSpec job, JobView view, Ledger ledger) {
+    try {
+      if (job.analysis() != null) {
+        return trees(job, view).flatMap(JobScore::ofTrees);
+      }
+      boolean best = view.state().equals("completed") && job.keep() == JobSpec.Keep.BEST;
+      return first(
+          job,
+          backwards(ledger.records(view.runId()))
+              .map(JobScore::parsed)
+              .filter(record -> !best || Objects.equals(record.modelDigest(), view.modelDigest())));
+    } catch (UserErrorException | LedgerException e) {
+      LOG.warn("the score of job {} cannot be read: {}", view.job(), e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /** The result of a completed job of boosted trees. */
+  static Optional<BoostedTrees> trees(JobSpec job, JobView view) {
+    return job.analysis() != null
+            && job.analysis().trees() != null
+            && view.state().equals("completed")
+            && view.modelDirectory() != null
+        ? Optional.of(
+            (BoostedTrees)
+                JobResults.report(Path.of(view.modelDirectory()), view.modelDigest())
+                    .result()
+                    .findings())
+        : Optional.empty();
+  }
+
+  private static Optional<JobScore> ofTrees(BoostedTrees trees) {
+    Double loss = trees.losses().get(trees.losses().size() - 1).validation();
+    Optional<BoostedTrees.Validation> found = Optional.ofNullable(trees.validation());
+    return found
+        .map(BoostedTrees.Validation::classification)
+        .map(of -> new JobScore("accuracy", of.accuracy(), loss, false))
+        .or(
+            () ->
+                found
+                    .map(BoostedTrees.Validation::regression)
+                    .map(of -> new JobScore("RMSE", of.rmse(), null, false)));
+  }
+
+  private static Optional<JobScore> first(JobSpec job, Stream<RoundRecord> records) {
+    if (job.analysis() != null || job.asksStatistics()) {
+      return Optional.empty();
+    }
+    return records
+        .filter(record -> record.heldOut() != null)
+        .findFirst()
+        .map(
+            record ->
+                new JobScore(
+                    JobFigures.scoreName(job),
+                    JobFigures.score(record),
+                    record.heldOut().loss(),
+                    job.protectsRecords()));
+  }
+
+  private static <T> Stream<T> backwards(List<T> list) {
+    return IntStream.rangeClosed(1, list.size()).mapToObj(i -> list.get(list.size() - i));
+  }
+
+  private static RoundRecord parsed(String json) {
+    try {
+      return Json.MAPPER.readValue(json, RoundRecord.class);
+    } catch (JsonProcessingException e) {
+      throw new LedgerException("a record in the ledger is not readable", e);
+    }
+  }
+}
