@@ -119,7 +119,7 @@ regression | analysis.confidence     | 95            | “Confidence level”
 survival   | analysis.time           | ''            | missing
           predictor  | dataset                 | My Notes      | “Data set”
           predictor  | sites                   | a, a          | twice
-          predictor  | data.label.classes      | one           | “Classes”
+          predictor  | data.label.classes      | one           | must be 2 to
 """)
   void anErrorStandsAtItsField(String template, String key, String typed, String says) {
     assertThat(draft(template, Map.of(key, typed)).problems())
