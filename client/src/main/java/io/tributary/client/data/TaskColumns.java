@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Knows the usual names of the columns of tagged words, of spans and of pairs of texts. */
 public final class TaskColumns {
@@ -38,6 +39,11 @@ public final class TaskColumns {
   public static Optional<List<String>> pairIn(Collection<String> names) {
     Vocabulary known = Vocabulary.ofNames(names);
     return PAIRS.stream().filter(pair -> pair.stream().allMatch(known::contains)).findFirst();
+  }
+
+  /** The columns that may hold lists: the usual ones, and those that a source names. */
+  static List<String> lists(DataSource stated) {
+    return Stream.of(WORDS, TAGS, SPANS, JsonTexts.keys(stated)).flatMap(List::stream).toList();
   }
 
   /** Notes what one of the first rows holds under a key. */

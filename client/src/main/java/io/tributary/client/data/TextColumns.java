@@ -116,7 +116,10 @@ public final class TextColumns {
             (in, line, problem) -> {});
     TextColumns found = new TextColumns();
     try {
-      if (format == DataFormat.CSV) {
+      if (format != DataFormat.CSV) {
+        reader.objects(file, (in, line, row) -> found.sampleObject(row));
+      } else if (!reader.objectsWithLists(
+          file, TaskColumns.lists(stated), (in, line, row) -> found.sampleObject(row))) {
         reader.cells(
             file,
             header -> {
@@ -132,21 +135,18 @@ public final class TextColumns {
                 found.sample(text < 0 ? null : cells[text]);
               };
             });
-      } else {
-        reader.objects(
-            file,
-            (in, line, values) -> {
-              found.names.addAll(values.keySet());
-              values.forEach(found.tasks::sample);
-              JsonRows.Value text = JsonRows.value(values, TEXT);
-              found.sample(
-                  text != null && text.kind() == JsonToken.VALUE_STRING ? text.text() : null);
-            });
       }
     } catch (IOException completeOrUnreadable) {
       return found;
     }
     return found;
+  }
+
+  private void sampleObject(Map<String, JsonRows.Value> row) throws SampleComplete {
+    names.addAll(row.keySet());
+    row.forEach(tasks::sample);
+    JsonRows.Value text = JsonRows.value(row, TEXT);
+    sample(text != null && text.kind() == JsonToken.VALUE_STRING ? text.text() : null);
   }
 
   private void sample(String text) throws SampleComplete {

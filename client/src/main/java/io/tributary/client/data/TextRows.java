@@ -10,6 +10,7 @@ import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
+import io.tributary.client.data.internal.files.RowRemarks;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.texts.JsonTexts;
 import io.tributary.client.data.internal.texts.Markups;
@@ -40,6 +41,7 @@ public final class TextRows {
   public record Row(Map<String, Object> fields, AnnotatedText text) {}
 
   private final DataSource source;
+  private final RowRemarks remarks = new RowRemarks();
   private final Rows.Sink<Row> sink;
 
   private TextRows(DataSource source, Rows.Sink<Row> sink) {
@@ -106,9 +108,14 @@ public final class TextRows {
               file,
               (in, line, text) -> emit(in, line, Map.of(TextColumns.TEXT, text.text()), text));
       case JSON_LINES -> rows.objects(file, this::object);
-      case CSV -> rows.cells(file, this::columns);
+      case CSV -> {
+        if (!rows.objectsWithLists(file, JsonTexts.keys(source), this::object)) {
+          rows.cells(file, this::columns);
+        }
+      }
       default -> lines(file, rows.text(file, "text"));
     }
+    remarks.tell(file, warnings);
   }
 
   private static void refuse(Path file, long line, String problem) {
@@ -146,7 +153,7 @@ public final class TextRows {
                     : value.kind() == JsonToken.VALUE_STRING
                         ? value.text()
                         : new RawValue(value.text())));
-    emit(file, line, fields, JsonTexts.of(source, object));
+    emit(file, line, fields, JsonTexts.of(source, object, remarks));
   }
 
   private Rows.Sink<String[]> columns(List<String> names) throws IOException {

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Opens Excel workbooks and Parquet files, whatever their files are called. */
 public final class BinaryTables {
@@ -53,9 +54,28 @@ public final class BinaryTables {
       case ZIP ->
           Optional.of(
               GuardedRows.open("workbook or zip archive", () -> WorkbookRows.open(file, sheet)));
-      case PARQUET -> Optional.of(GuardedRows.open("Parquet file", () -> ParquetRows.open(file)));
+      case PARQUET ->
+          Optional.of(
+              GuardedRows.open("Parquet file", () -> ParquetRows.open(file, list -> false)));
 
       default -> throw kind.refusal();
     };
+  }
+
+  /**
+   * The rows of a Parquet file with those of its lists that are wanted; nothing for a file that has
+   * no such list.
+   */
+  public static Optional<CellRows> withLists(Path file, Predicate<String> wanted)
+      throws IOException {
+    if (!Files.isRegularFile(file) || FileKind.of(file) != FileKind.PARQUET) {
+      return Optional.empty();
+    }
+    GuardedRows rows = GuardedRows.open("Parquet file", () -> ParquetRows.open(file, wanted));
+    if (!rows.hasLists()) {
+      rows.close();
+      return Optional.empty();
+    }
+    return Optional.of(rows);
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.client.data.formats;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -27,4 +28,7 @@ public interface CellRows extends Closeable {
 
   /** Whether the file stores this cell of the latest row as a number, and not as text. */
   boolean isNumber(int column);
+
+  /** The list in this cell of the latest row, if it was opened {@link BinaryTables#withLists}. */
+  Optional<JsonNode> list(int column);
 }

@@ -1,5 +1,6 @@
 package io.tributary.client.data.formats;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.Closeable;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -27,7 +28,7 @@ final class GuardedRows implements CellRows {
     this.rows = rows;
   }
 
-  static CellRows open(String format, Step<TypedRows> opening) throws IOException {
+  static GuardedRows open(String format, Step<TypedRows> opening) throws IOException {
     return new GuardedRows(format, guarded(format, opening));
   }
 
@@ -88,6 +89,15 @@ final class GuardedRows implements CellRows {
     return column < latest.length
         && latest[column] instanceof Number number
         && Double.isFinite(number.doubleValue());
+  }
+
+  boolean hasLists() {
+    return rows.hasLists();
+  }
+
+  @Override
+  public Optional<JsonNode> list(int column) {
+    return latest[column] instanceof JsonNode list ? Optional.of(list) : Optional.empty();
   }
 
   private static String text(Object value) {

@@ -1,5 +1,7 @@
 package io.tributary.client.data.formats;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.store.Json;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -15,21 +17,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apache.parquet.column.ColumnDescriptor;
 import org.apache.parquet.column.ColumnReader;
 import org.apache.parquet.column.impl.ColumnReaderImpl;
-import org.apache.parquet.format.ColumnChunk;
-import org.apache.parquet.format.FieldRepetitionType;
+import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.FileMetaData;
+import org.apache.parquet.format.KeyValue;
 import org.apache.parquet.format.RowGroup;
-import org.apache.parquet.format.SchemaElement;
 import org.apache.parquet.format.Util;
 import org.apache.parquet.io.api.PrimitiveConverter;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of a Parquet file. Apache Parquet decodes metadata and values; its own reader of files
- * is not used, because it needs Hadoop. A struct's fields are columns, lists and maps are left out.
+ * is not used, because it needs Hadoop. A struct's fields are columns. Lists and maps are left out,
+ * but for those that the caller names, which follow the other columns as JSON.
  */
 final class ParquetRows implements TypedRows {
   private static final int MAGIC = 0x31524150;
@@ -41,28 +44,27 @@ final class ParquetRows implements TypedRows {
   /** Nothing is converted: values are taken from the readers. */
   private static final PrimitiveConverter NO_CONVERTER = new PrimitiveConverter() {};
 
-  private record Column(
-      String name, int chunk, ColumnDescriptor descriptor, Function<ColumnReader, Object> value) {}
+  private record Column(ParquetField field, Function<ColumnReader, Object> value) {}
 
   private final FileChannel file;
   private final Iterator<RowGroup> groups;
   private final List<Column> columns = new ArrayList<>();
   private final Set<String> leftOut = new LinkedHashSet<>();
   private final List<ColumnReader> readers = new ArrayList<>();
-  private int chunks;
+  private final List<ParquetField> lists = new ArrayList<>();
+  private final List<ParquetList> listReaders = new ArrayList<>();
+  private final JsonNode features;
   private long rowsLeft;
 
-  private ParquetRows(FileChannel file) throws IOException {
+  private ParquetRows(FileChannel file, Predicate<String> wanted) throws IOException {
     this.file = file;
     FileMetaData metadata = metadata(file);
     groups = metadata.getRow_groups().iterator();
-    Iterator<SchemaElement> schema = metadata.getSchema().iterator();
-    for (int i = schema.next().getNum_children(); i > 0; i--) {
-      field(schema, List.of(), 0, false);
-    }
-    if (columns.isEmpty()) {
+    ParquetField.of(metadata.getSchema()).forEach(field -> add(field, wanted));
+    features = features(lists.isEmpty() ? null : metadata.getKey_value_metadata());
+    if (columns.isEmpty() && lists.isEmpty()) {
       throw new RefusedTableException(
-          "the Parquet file has only lists and maps: give each value a column of its own");
+          "the Parquet file has only lists and maps: give each value a column of its own, or name the list of words or messages by data.text or data.chat");
     }
     long unpacked =
         metadata.getRow_groups().stream()
@@ -75,13 +77,20 @@ final class ParquetRows implements TypedRows {
       throw new IOException("its row groups do not add up");
     }
     // A run of equal values takes no room, so bytes alone bound nothing.
-    FormatLimits.atMost(
-        Math.multiplyExact(rows, columns.size()), FormatLimits.MAX_UNPACKED_BYTES / 2, "cells");
+    long cells =
+        lists.stream()
+            .flatMap(ParquetField::leaves)
+            .flatMapToLong(
+                leaf ->
+                    metadata.getRow_groups().stream()
+                        .mapToLong(group -> chunk(group, leaf).getNum_values()))
+            .reduce(Math.multiplyExact(rows, columns.size()), Math::addExact);
+    FormatLimits.atMost(cells, FormatLimits.MAX_UNPACKED_BYTES / 2, "cells");
   }
 
-  static TypedRows open(Path path) throws IOException {
+  static TypedRows open(Path path, Predicate<String> lists) throws IOException {
     FileChannel file = FileChannel.open(path);
-    return GuardedRows.owning(file, () -> new ParquetRows(file));
+    return GuardedRows.owning(file, () -> new ParquetRows(file, lists));
   }
 
   private static FileMetaData metadata(FileChannel file) throws IOException {
@@ -103,31 +112,33 @@ final class ParquetRows implements TypedRows {
     return metadata;
   }
 
-  private void field(
-      Iterator<SchemaElement> schema, List<String> parent, int parentLevel, boolean inList) {
-    SchemaElement field = schema.next();
-    List<String> path = Stream.concat(parent.stream(), Stream.of(field.getName())).toList();
-    FormatLimits.atMost(path.size(), FormatLimits.MAX_DEPTH, "levels of nesting");
-    int level = parentLevel + (field.getRepetition_type() == FieldRepetitionType.REQUIRED ? 0 : 1);
-    boolean repeated = inList || field.getRepetition_type() == FieldRepetitionType.REPEATED;
-    if (repeated && !inList) {
-      leftOut.add(String.join(".", parent.isEmpty() ? path : parent));
-    }
-    for (int i = 0; i < field.getNum_children(); i++) {
-      field(schema, path, level, repeated);
-    }
-    if (field.getNum_children() == 0) {
-      if (!repeated && !field.getName().matches("__index_level_\\d+__")) { // pandas' row numbers
-        columns.add(
-            new Column(
-                String.join(".", path),
-                chunks,
-                new ColumnDescriptor(
-                    path.toArray(String[]::new), ParquetValues.type(field), 0, level),
-                ParquetValues.of(field)));
+  /** What Hugging Face's datasets has noted of the columns, such as the names of numbered tags. */
+  private static JsonNode features(@Nullable List<KeyValue> notes) throws IOException {
+    for (KeyValue note : notes == null ? List.<KeyValue>of() : notes) {
+      if (note.getKey().equals("huggingface") && note.isSetValue()) {
+        return Json.MAPPER.readTree(note.getValue()).at("/info/features");
       }
-      chunks++;
     }
+    return Json.MAPPER.missingNode();
+  }
+
+  private void add(ParquetField field, Predicate<String> wanted) {
+    if (field.isRepeated() || field.isCollection()) {
+      if (wanted.test(field.name())) {
+        lists.add(field);
+      } else {
+        leftOut.add(field.name());
+      }
+    } else if (!field.children().isEmpty()) {
+      field.children().forEach(child -> add(child, wanted));
+    } else if (!field.name().matches("__index_level_\\d+__")) { // pandas' row numbers
+      columns.add(new Column(field, ParquetValues.of(field.element())));
+    }
+  }
+
+  @Override
+  public boolean hasLists() {
+    return !lists.isEmpty();
   }
 
   @Override
@@ -140,7 +151,10 @@ final class ParquetRows implements TypedRows {
 
   @Override
   public Optional<List<String>> names() {
-    return Optional.of(columns.stream().map(Column::name).toList());
+    return Optional.of(
+        Stream.concat(columns.stream().map(Column::field), lists.stream())
+            .map(ParquetField::name)
+            .toList());
   }
 
   @Override
@@ -152,37 +166,51 @@ final class ParquetRows implements TypedRows {
       begin(groups.next());
     }
     rowsLeft--;
-    Object[] values = new Object[columns.size()];
-    for (int i = 0; i < values.length; i++) {
+    Object[] values = new Object[columns.size() + lists.size()];
+    for (int i = 0; i < columns.size(); i++) {
       ColumnReader reader = readers.get(i);
-      if (reader.getCurrentDefinitionLevel()
-          == columns.get(i).descriptor().getMaxDefinitionLevel()) {
+      if (reader.getCurrentDefinitionLevel() == columns.get(i).field().definition()) {
         values[i] = columns.get(i).value().apply(reader);
       }
       reader.consume();
+    }
+    for (int i = 0; i < lists.size(); i++) {
+      values[columns.size() + i] = listReaders.get(i).next(rowsLeft == 0);
     }
     return Optional.of(values);
   }
 
   private void begin(RowGroup group) throws IOException {
     readers.clear();
+    listReaders.clear();
     rowsLeft = group.getNum_rows();
     if (rowsLeft == 0) {
       return;
     }
     FormatLimits limits = new FormatLimits();
+    Function<ParquetField, ColumnReader> open =
+        leaf ->
+            new ColumnReaderImpl(
+                leaf.descriptor(),
+                new ParquetPages(file, chunk(group, leaf), limits),
+                NO_CONVERTER,
+                null);
     for (Column column : columns) {
-      ColumnChunk chunk = group.getColumns().get(column.chunk());
-      if (chunk.getMeta_data().getNum_values() != rowsLeft) {
+      if (chunk(group, column.field()).getNum_values() != rowsLeft) {
         throw new IOException("a column has not one value for each row");
       }
-      readers.add(
-          new ColumnReaderImpl(
-              column.descriptor(),
-              new ParquetPages(file, chunk.getMeta_data(), limits),
-              NO_CONVERTER,
-              null));
+      readers.add(open.apply(column.field()));
     }
+    for (ParquetField list : lists) {
+      JsonNode feature = features.path(list.name());
+      JsonNode classNames = feature.at(feature.isArray() ? "/0/names" : "/feature/names");
+      listReaders.add(
+          new ParquetList(list, classNames, open, leaf -> chunk(group, leaf).getNum_values()));
+    }
+  }
+
+  private static ColumnMetaData chunk(RowGroup group, ParquetField leaf) {
+    return group.getColumns().get(leaf.chunk()).getMeta_data();
   }
 
   @Override

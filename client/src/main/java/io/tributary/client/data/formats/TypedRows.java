@@ -15,4 +15,9 @@ interface TypedRows extends Closeable {
 
   /** The next row of numbers, texts, truth values, dates and times; null is a missing value. */
   Optional<Object[]> next() throws IOException;
+
+  /** Whether some values are lists, as JSON. */
+  default boolean hasLists() {
+    return false;
+  }
 }

@@ -210,6 +210,19 @@ public final class ConversationFiles {
       rows.objects(file, sink);
       return;
     }
+    List<String> lists =
+        Stream.of(
+                ChatColumnNames.LISTS,
+                ChatColumnNames.PROMPTS,
+                ChatColumnNames.COMPLETIONS,
+                ChatColumnNames.names(stated),
+                ConversationRow.UNSUPPORTED,
+                ConversationRow.MEDIA)
+            .flatMap(List::stream)
+            .toList();
+    if (rows.objectsWithLists(file, lists, sink)) {
+      return;
+    }
     rows.cells(
         file,
         names -> {

@@ -7,9 +7,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.JsonRows;
+import io.tributary.client.data.internal.files.RowRemarks;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Message.Role;
@@ -43,8 +45,15 @@ public final class ConversationRow {
           Role.ASSISTANT);
 
   /** Keys that change what a conversation means, so that it must not be read without them. */
-  private static final List<String> UNSUPPORTED =
+  static final List<String> UNSUPPORTED =
       List.of("tools", "tool_calls", "function_call", "reasoning_content", "thinking", "history");
+
+  /** The same for what a model of texts cannot read. */
+  static final List<String> MEDIA =
+      List.of("image", "images", "image_url", "audio", "audios", "video", "videos");
+
+  /** Keys of a row or a message that are false where an answer must not be learned. */
+  private static final List<String> VERDICTS = List.of("label", "kto_tag", "train");
 
   private final Map<String, JsonRows.Value> row;
   private final List<Message> messages = new ArrayList<>();
@@ -54,12 +63,13 @@ public final class ConversationRow {
   }
 
   /** The text for the data set; empty if no message says anything. */
-  public static String text(Map<String, JsonRows.Value> row, ChatColumns stated)
+  public static String text(Map<String, JsonRows.Value> row, ChatColumns stated, RowRemarks remarks)
       throws BadTextException {
     ConversationRow read = new ConversationRow(row);
     read.addAll(
         ChatColumnNames.among(stated, row.keySet())
-            .orElseThrow(() -> new BadTextException("the row " + hasNone(row.keySet()))));
+            .orElseThrow(() -> new BadTextException("the row " + hasNone(row.keySet()))),
+        remarks);
     return read.messages.stream().allMatch(message -> message.content().isBlank())
         ? ""
         : Json.MAPPER.valueToTree(read.messages).toString();
@@ -70,14 +80,7 @@ public final class ConversationRow {
         .formatted(DataErrors.shown(names));
   }
 
-  private void addAll(ChatColumns columns) throws BadTextException {
-    for (String key : UNSUPPORTED) {
-      if (row.containsKey(key)
-          && !ChatColumnNames.names(columns).contains(key)
-          && cell(key).isContainerNode()) {
-        requireEmpty(key, cell(key));
-      }
-    }
+  private void addAll(ChatColumns columns, RowRemarks remarks) throws BadTextException {
     if (columns.messages() != null) {
       addList(columns.messages(), true);
     } else {
@@ -89,6 +92,43 @@ public final class ConversationRow {
         && messages.stream().noneMatch(message -> message.role() == Role.SYSTEM)) {
       messages.add(0, Message.of(Role.SYSTEM, system));
     }
+    Vocabulary read = Vocabulary.ofNames(ChatColumnNames.names(columns));
+    for (String key : row.keySet()) {
+      if (!read.contains(key)) {
+        heed(key, remarks);
+      }
+    }
+  }
+
+  /** Looks at a column beside the conversation. */
+  private void heed(String column, RowRemarks remarks) throws BadTextException {
+    // Parquet has a struct's fields as columns, such as image.bytes.
+    String key = column.strip().toLowerCase(Locale.ROOT).replaceFirst("\\.(bytes|path|url)$", "");
+    JsonNode value = cell(column);
+    String word = value.asText().strip();
+    if (UNSUPPORTED.contains(key) || MEDIA.contains(key)) {
+      if (value.isContainerNode()) {
+        requireEmpty(key, value);
+      } else if (!word.isEmpty() && !word.equals("[]")) {
+        remarks.add(
+            column
+                + " is not read, so the answers are learned without it: take away the rows that need it");
+      }
+    } else if (VERDICTS.contains(key) && isFalse(value)) {
+      messages.replaceAll(message -> new Message(message.role(), message.content(), false));
+      remarks.add(
+          column
+              + " is false, so their answers are not learned. If it does not mark bad answers, rename it");
+    } else if (VERDICTS.contains(key) && word.matches("(?i)0(\\.0)?|-1|no|bad|rejected")) {
+      // These may as well be classes that the answers name.
+      remarks.add(
+          "%s is %s, but their answers are learned: if they are bad ones, write false there"
+              .formatted(column, word));
+    }
+  }
+
+  private static boolean isFalse(JsonNode value) {
+    return value.asText().strip().equalsIgnoreCase("false");
   }
 
   private void addPair(ChatColumns columns) throws BadTextException {
@@ -165,6 +205,9 @@ public final class ConversationRow {
     for (String key : UNSUPPORTED) {
       requireEmpty(key, message.path(key));
     }
+    for (String key : MEDIA) {
+      requireEmpty(key, message.path(key));
+    }
     double weight = message.hasNonNull("weight") ? message.get("weight").asDouble(-1) : 1;
     if (weight != 0 && weight != 1) {
       throw new BadTextException(
@@ -174,13 +217,19 @@ public final class ConversationRow {
         role,
         content(
             message.path(message.has("content") ? "content" : "value"), "the content of " + where),
-        learned && weight == 1);
+        learned
+            && weight == 1
+            && VERDICTS.stream().map(message::path).noneMatch(ConversationRow::isFalse));
   }
 
   private static void requireEmpty(String key, JsonNode value) throws BadTextException {
     if (!value.isEmpty() || !value.asText("").isEmpty()) {
       throw new BadTextException(
-          key + " is not supported: write it into the content of the messages, or remove it");
+          key
+              + " is not supported: "
+              + (MEDIA.contains(key)
+                  ? "the model reads only text, so take this row away, or remove the key if the answer does not need it"
+                  : "write it into the content of the messages, or remove it"));
     }
   }
 

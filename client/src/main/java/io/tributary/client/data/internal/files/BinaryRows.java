@@ -1,6 +1,8 @@
 package io.tributary.client.data.internal.files;
 
+import com.fasterxml.jackson.core.JsonToken;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.formats.BinaryTables;
 import io.tributary.client.data.formats.CellRows;
 import java.io.Closeable;
@@ -8,7 +10,10 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.BitSet;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -34,6 +39,34 @@ public final class BinaryRows implements RawRow.Source, Closeable {
     } catch (IOException e) {
       throw unreadable(e);
     }
+  }
+
+  /** Empty unless it is Parquet, with a list under one of these names. */
+  static Optional<BinaryRows> withLists(Path file, DataSource source, Collection<String> names)
+      throws IOException {
+    try {
+      return BinaryTables.withLists(file, Vocabulary.ofNames(names)::contains)
+          .map(rows -> new BinaryRows(rows, source));
+    } catch (FileSystemException e) {
+      throw e;
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  /**
+   * The latest row as JSON would have it, but that each single value is a text, as in every table.
+   */
+  Map<String, JsonRows.Value> object(RawRow header, RawRow latest) {
+    Map<String, JsonRows.Value> object = new LinkedHashMap<>();
+    for (int i = 0; i < header.width(); i++) {
+      object.put(
+          header.cells()[i],
+          rows.list(i)
+              .map(list -> new JsonRows.Value(list.asToken(), null, list))
+              .orElse(new JsonRows.Value(JsonToken.VALUE_STRING, latest.cells()[i], null)));
+    }
+    return object;
   }
 
   /** Says what a binary file is, where only text can be read. */

@@ -13,6 +13,7 @@ import java.io.Reader;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +87,32 @@ public final class RowReader {
       rows.readList(file, text(file, "JSON list"), sink);
     } else {
       rows.read(file, text(file, "JSON Lines"), sink);
+    }
+  }
+
+  /**
+   * Reads a Parquet file as objects, if it has a list under one of these names.
+   *
+   * @return false for any other file, of which nothing is read
+   */
+  public boolean objectsWithLists(
+      Path file, Collection<String> names, Rows.Sink<Map<String, JsonRows.Value>> sink)
+      throws IOException {
+    try (BinaryRows binary = BinaryRows.withLists(file, source, names).orElse(null)) {
+      if (binary == null) {
+        return false;
+      }
+      layouts.put(file, new FileLayout(file.toString(), binary.description(), null, null, null, 0));
+      RawRow header = binary.next();
+      requireColumns(header.width());
+      for (RawRow row = binary.next(); row != null; row = binary.next()) {
+        try {
+          sink.row(file, row.line(), binary.object(header, row));
+        } catch (BadTextException e) {
+          bad.row(file, row.line(), e.getMessage());
+        }
+      }
+      return true;
     }
   }
 

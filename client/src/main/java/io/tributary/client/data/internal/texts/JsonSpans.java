@@ -3,26 +3,49 @@ package io.tributary.client.data.internal.texts;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.RowRemarks;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.Span;
+import java.lang.Character.UnicodeScript;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * Reads entities as spaCy, Prodigy, doccano, Label Studio and transformers write them, with offsets
- * in code points.
+ * in code points, or where only that fits in the UTF-16 units of a browser.
  */
 final class JsonSpans {
+  /** Scripts in which a word may end between any two letters. */
+  private static final Set<UnicodeScript> UNSPACED =
+      Set.of(
+          UnicodeScript.HAN,
+          UnicodeScript.HIRAGANA,
+          UnicodeScript.KATAKANA,
+          UnicodeScript.HANGUL,
+          UnicodeScript.THAI,
+          UnicodeScript.LAO,
+          UnicodeScript.KHMER,
+          UnicodeScript.MYANMAR);
+
   private JsonSpans() {}
 
   /** The entities of a text, in order, each once, and without spaces at their ends. */
-  static List<Span> of(String text, JsonNode list) throws BadTextException {
+  static List<Span> of(String text, JsonNode list, RowRemarks remarks) throws BadTextException {
+    boolean utf16 =
+        text.codePointCount(0, text.length()) < text.length()
+            && !allFit(text, list, false)
+            && allFit(text, list, true);
+    if (utf16) {
+      remarks.add(
+          "the offsets of the spans fit their words only if an emoji counts as two characters (UTF-16), as in a browser: they are read that way");
+    }
     Set<Span> spans = new HashSet<>();
     for (JsonNode entry : list) {
-      spans.add(span(text, entry));
+      spans.add(span(text, entry, utf16));
     }
     List<Span> sorted = spans.stream().sorted(Comparator.comparingInt(Span::start)).toList();
     for (int i = 1; i < sorted.size(); i++) {
@@ -35,7 +58,32 @@ final class JsonSpans {
     return sorted;
   }
 
-  private static Span span(String text, JsonNode entry) throws BadTextException {
+  /** Whether each span covers the text that it states, or else whole words. */
+  private static boolean allFit(String text, JsonNode list, boolean utf16) {
+    try {
+      for (JsonNode entry : list) {
+        Span span = span(text, entry, utf16);
+        for (int edge : new int[] {span.start(), span.end()}) {
+          if (edge > 0
+              && edge < text.length()
+              && (Character.isLowSurrogate(text.charAt(edge))
+                  || (!entry.hasNonNull("text") && isInWord(text, edge)))) {
+            return false;
+          }
+        }
+      }
+      return true;
+    } catch (BadTextException misfit) {
+      return false;
+    }
+  }
+
+  private static boolean isInWord(String text, int at) {
+    return IntStream.of(text.codePointBefore(at), text.codePointAt(at))
+        .allMatch(c -> Character.isLetterOrDigit(c) && !UNSPACED.contains(UnicodeScript.of(c)));
+  }
+
+  private static Span span(String text, JsonNode entry, boolean utf16) throws BadTextException {
     JsonNode start = part(entry, 0, "start", "start_offset", "begin");
     JsonNode end = part(entry, 1, "end", "end_offset");
     JsonNode label = part(entry, 2, "label", "labels", "type", "entity_group", "entity", "tag");
@@ -48,16 +96,17 @@ final class JsonSpans {
           "a span is %s but must be like {\"start\": 0, \"end\": 3, \"label\": \"PER\"} or [0, 3, \"PER\"]"
               .formatted(OneLine.of(entry.toString())));
     }
-    int length = text.codePointCount(0, text.length());
+    int length = utf16 ? text.length() : text.codePointCount(0, text.length());
     String where = "the span from " + start + " to " + end;
     if (start.asInt() < 0 || end.asInt() <= start.asInt() || end.asInt() > length) {
       throw new BadTextException(
           "%s does not lie in the text's %d characters: count from 0, and let it end after its last character"
               .formatted(where, length));
     }
-    int from = text.offsetByCodePoints(0, start.asInt());
+    int from = utf16 ? start.asInt() : text.offsetByCodePoints(0, start.asInt());
     String covered =
-        text.substring(from, text.offsetByCodePoints(from, end.asInt() - start.asInt()));
+        text.substring(
+            from, utf16 ? end.asInt() : text.offsetByCodePoints(from, end.asInt() - start.asInt()));
     String stripped = Words.strip(covered);
     if (stripped.isEmpty()
         || !Words.tidy(entry.path("text").asText(covered)).equals(Words.tidy(covered))) {

@@ -9,18 +9,29 @@ import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.ConllRows;
 import io.tributary.client.data.internal.files.JsonRows;
+import io.tributary.client.data.internal.files.RowRemarks;
 import io.tributary.common.config.OneLine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Finds the text of a JSON object, and its label, labels, spans or tags. */
 public final class JsonTexts {
   private JsonTexts() {}
 
+  /** The keys of text and label that a source names. */
+  public static List<String> keys(DataSource source) {
+    return Stream.concat(
+            Stream.ofNullable(source.text()).flatMap(List::stream),
+            Stream.ofNullable(source.label()))
+        .toList();
+  }
+
   /** Reads the keys that a source names. A missing label is empty. */
-  public static AnnotatedText of(DataSource source, Map<String, JsonRows.Value> object)
+  public static AnnotatedText of(
+      DataSource source, Map<String, JsonRows.Value> object, RowRemarks remarks)
       throws BadTextException {
     JsonRows.Value label = source.label() == null ? null : JsonRows.value(object, source.label());
     boolean missing = label == null || label.kind() == JsonToken.VALUE_NULL;
@@ -43,7 +54,8 @@ public final class JsonTexts {
               .toList());
     }
     if (isList(label)) {
-      return AnnotatedText.ofColumns(texts, null, markup(source.label(), texts, label.tree()));
+      return AnnotatedText.ofColumns(
+          texts, null, markup(source.label(), texts, label.tree(), remarks));
     }
     if (!missing && !label.kind().isScalarValue()) {
       throw new BadTextException(
@@ -95,7 +107,7 @@ public final class JsonTexts {
     return ConllRows.ofWords(words, names(source.label(), tags));
   }
 
-  private static Markup markup(String key, List<String> texts, JsonNode list)
+  private static Markup markup(String key, List<String> texts, JsonNode list, RowRemarks remarks)
       throws BadTextException {
     if (!list.path(0).isContainerNode()) {
       return Markups.ofLabels(names(key, list));
@@ -104,7 +116,8 @@ public final class JsonTexts {
       throw new BadTextException(
           key + " holds spans, which lie in one text: name one key in data.text");
     }
-    return new Markup(Markup.NO_PAIR, Markup.Kind.ENTITIES, JsonSpans.of(texts.get(0), list));
+    return new Markup(
+        Markup.NO_PAIR, Markup.Kind.ENTITIES, JsonSpans.of(texts.get(0), list, remarks));
   }
 
   private static List<String> names(String key, JsonNode list) throws BadTextException {

@@ -16,6 +16,7 @@ import io.tributary.client.data.internal.files.EncodingDetector;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
+import io.tributary.client.data.internal.files.RowRemarks;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.files.UnpackedBytes;
 import java.io.IOException;
@@ -33,6 +34,7 @@ public final class TextFiles {
   private final TextCollector into;
   private final DataSource source;
   private final RowReader rows;
+  private final RowRemarks remarks = new RowRemarks();
   private final SiteColumn sites; // null at a real site
 
   public TextFiles(TextCollector into, SiteColumn sites) {
@@ -48,6 +50,14 @@ public final class TextFiles {
    * @throws BadTextException if the rest of the file cannot be made sense of
    */
   public void read(Path file) throws IOException {
+    try {
+      readRows(file);
+    } finally {
+      remarks.tell(file, into.problems());
+    }
+  }
+
+  private void readRows(Path file) throws IOException {
     if (source.chat() != null) {
       ConversationFiles.read(
           file,
@@ -57,7 +67,8 @@ public final class TextFiles {
               addRow(
                   in,
                   line,
-                  new AnnotatedText(ConversationRow.text(row, source.chat()), null, Markup.NONE),
+                  new AnnotatedText(
+                      ConversationRow.text(row, source.chat(), remarks), null, Markup.NONE),
                   person(row),
                   site(row)));
       return;
@@ -68,13 +79,18 @@ public final class TextFiles {
       case FOLDERS -> whole(file, FileListing.folder(SourceKeys.location(source), file));
       case CONLL ->
           rows.sentences(file, (in, line, sentence) -> addRow(in, line, sentence, null, null));
-      case CSV -> rows.cells(file, this::columns);
-      case JSON_LINES ->
-          rows.objects(
-              file,
-              (in, line, values) ->
-                  addRow(in, line, JsonTexts.of(source, values), person(values), site(values)));
+      case CSV -> {
+        if (!rows.objectsWithLists(file, JsonTexts.keys(source), this::object)) {
+          rows.cells(file, this::columns);
+        }
+      }
+      case JSON_LINES -> rows.objects(file, this::object);
     }
+  }
+
+  private void object(Path file, long line, Map<String, JsonRows.Value> values)
+      throws BadTextException {
+    addRow(file, line, JsonTexts.of(source, values, remarks), person(values), site(values));
   }
 
   private void addRow(Path file, long line, AnnotatedText text, String person, String site) {

@@ -107,7 +107,9 @@ a.csv | id,question,answer~1,Why so?,A~ | User: Why so?~~Assistant:[[ A<end>]]
 {'messages': [{'role': 'user', 'content': [{'type': 'image'}]}]} | is missing or no text
 {'messages': [{'role': 'assistant', 'tool_calls': [{}]}]} | tool_calls is not supported
 {'instruction': 'a', 'output': 'b', 'history': [['c', 'd']]} | history is not supported
-{'prompt': 'x'} | has neither messages
+{'prompt': 'a', 'completion': 'b', 'Images': ['a.png']} | images is not supported
+          {'messages': [{'role': 'user', 'content': 'x', 'audio': 'a.wav'}]} | audio is not supported
+          {'prompt': 'x'} | has neither messages
 """)
   void aBadRowIsNamedByItsLine(String row, String problem) throws IOException {
     assertThat(DataReader.read(file("a.jsonl", GOOD + "~" + row), DataLimits.standard()).problems())
@@ -170,5 +172,26 @@ a.csv | id,question,answer~1,Why so?,A~ | User: Why so?~~Assistant:[[ A<end>]]
                 TextDatasets.serialize(TextDatasets.concat(List.of(all, all)))));
     assertThat(dealt.textRecords().count()).isEqualTo(6);
     assertThat(dealt.conversations().orElseThrow()).hasSize(4);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          a.jsonl | {'prompt': 'Q', 'completion': 'A', 'label': false}~{'prompt': 'Q', 'completion': 'B', 'label': true} | B | in 1 row, label is false
+          a.csv | prompt,completion,Label~Q,A,False~R,A,FALSE~Q,B,True~ | B | in 2 rows, Label is false
+          a.csv | prompt,completion,label~Q,A,0~Q,B,1~ | A | label is 0, but their answers are learned
+          a.csv | prompt,completion,image~Q,A,a.png~Q,B,~ | A | in 1 row, image is not read
+          """)
+  void aColumnThatBearsOnTheAnswersIsHeededOrWarnedOf(
+      String name, String content, String firstLearned, String warning) throws IOException {
+    DataSource source = file(name, content);
+    assertThat(shown(source)).endsWith("[[ " + firstLearned + "<end>]]");
+    assertThat(DataReader.read(source, DataLimits.standard()).problems())
+        .singleElement()
+        .asString()
+        .contains(warning);
   }
 }
