@@ -37,7 +37,7 @@ public final class Main {
   /** As {@code --help} lists them. */
   private static final List<String> NOUNS =
       List.of(
-          "certs coordinator client job site log audit privacy predict generate model demo simulate sweep reproduce doctor completion help prepare"
+          "certs coordinator client job site log audit privacy evaluate predict generate model demo simulate sweep reproduce doctor completion help prepare"
               .split(" ", -1));
 
   private Main() {}

@@ -1,11 +1,13 @@
 package io.tributary.cli.predict;
 
+import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.jobs.JobFiles;
@@ -17,14 +19,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
  * The model that {@code --model} names: one of ours, or a Hugging Face model with its trained head.
  */
-record AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
-  static AskedModel at(Path path) {
+public record AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
+  public static AskedModel at(Path path) {
     if (!isHuggingFace(path)) {
       ModelDirectory named = new ModelDirectory(path);
       ModelDirectory directory = CheckpointImport.sourceOf(named).orElse(named);
@@ -55,9 +58,10 @@ record AskedModel(Path path, ModelDescription description, Supplier<float[]> wei
         : Hub.isName(path.toString()) && !Files.exists(path.getName(0));
   }
 
-  /** The names of its answers; none for a number. */
-  List<String> classes() {
-    if (Objective.of(description.config()) == Objective.REGRESSION) {
+  /** The names of its answers; none for a number or a language model. */
+  public List<String> classes() {
+    if ((description.config() instanceof TextModelConfig text && text.head().languageModel())
+        || Objective.of(description.config()) == Objective.REGRESSION) {
       return List.of();
     }
     if (description.table() != null) {
@@ -70,7 +74,12 @@ record AskedModel(Path path, ModelDescription description, Supplier<float[]> wei
             .toList();
   }
 
-  TextTokenizer openTokenizer() {
+  /** The trees or the regression, if it is an analysis. Refuses one that cannot predict. */
+  public Optional<FittedModel> fitted() {
+    return AnalysisAnswers.model(this);
+  }
+
+  public TextTokenizer openTokenizer() {
     return BaseTokenizers.open(
         description.textConfig(), path.resolve(ModelDirectory.TOKENIZER_FILE));
   }

@@ -1,9 +1,11 @@
 package io.tributary.cli.simulate;
 
 import io.tributary.cli.job.RepeatedIds;
+import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
+import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
@@ -58,8 +60,18 @@ final class RunPrinter implements RunListener {
     return display;
   }
 
+  @Override
+  public ScoringProgress scoring() {
+    Counted shown = new Counted();
+    LiveLine.show(shown);
+    return shown::at;
+  }
+
   void conclude(RunOutcome outcome) {
     display.conclude(outcome.result());
+    if (outcome.comparison() != null) {
+      out.printf("%n%s%n", outcome.comparison().text());
+    }
     outcome.analysis().ifPresent(report -> out.printf("%n%s%n", report.text()));
   }
 

@@ -65,7 +65,7 @@ public final class SimulateCommand extends Verb {
   /** All that a file may state by itself. None of these runs a program or says where to write. */
   private static final List<String> FOR_FILES =
       List.of(
-          ("--data --test --config --sites --site-column --partition --dropout --masks --seed --rounds"
+          ("--data --test --config --sites --site-column --partition --dropout --masks --compare --seed --rounds"
                   + " --cohort --quorum --threads --precision --workers --decimal-comma --encoding --resize"
                   + " --initial-weights --kind --output --text --label"
                   + " --decimal-point --delimiter --sheet --header-line --footer-rows --quotes --missing-values")
@@ -126,8 +126,14 @@ public final class SimulateCommand extends Verb {
   @Option(
       names = "--test",
       description =
-          "A table or images that no site has. The finished model is evaluated on them. With evaluate.on: test in the job, so are the models of the rounds.")
+          "A table, images or texts that no site has. The finished model is evaluated on them. With evaluate.on: test in a job on a table or images, so are the models of the rounds.")
   private Path test;
+
+  @Option(
+      names = "--compare",
+      description =
+          "Also train each site alone and the pooled data, and compare them with the federated model on the same validation records. See docs/how-to/evaluating.md.")
+  private boolean compare;
 
   @Option(
       names = "--network",
@@ -417,6 +423,7 @@ public final class SimulateCommand extends Verb {
         .test(test)
         .dropout(dropout)
         .masks(masks)
+        .compare(compare)
         .rounds(rounds)
         .cohort(cohort)
         .quorum(quorum)

@@ -63,6 +63,18 @@ public final class TableColumns {
     return read.exactColumns(all);
   }
 
+  /** The same for the outcome of rows to score. */
+  public static double[] outcomes(
+      Table table, AnalysisRules.Variable outcome, Consumer<DataProblem> warnings) {
+    Table exact = table.exact();
+    int[] all = IntStream.range(0, exact.rows()).toArray();
+    TableReading read =
+        new TableReading(exact, all, List.of(), List.of(outcome.feature()), isLabel(exact, outcome))
+            .understood();
+    read.problems(false).forEach(warnings);
+    return read.exactColumns(all).get(0);
+  }
+
   /**
    * The site's {@code data.labels} hold for an outcome, unless its {@code data.label} is another
    * column.

@@ -3,6 +3,7 @@ package io.tributary.simulation.run;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
+import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
 
@@ -22,5 +23,10 @@ public interface RunListener {
   /** All is checked, and the first round is next. Returns who hears the rounds. */
   default SimulationListener begins(SimulationOptions options) {
     return SimulationListener.SILENT;
+  }
+
+  /** The rounds are over. Returns who hears how the test or the comparison goes. */
+  default ScoringProgress scoring() {
+    return ScoringProgress.SILENT;
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.simulation.run;
 
+import io.tributary.client.scoring.ModelComparison;
 import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.ReportOrigin;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param test null without a test set, or if the job failed
  * @param refusals by site, why it would refuse an analysis under the default policy
  * @param warnings about an analysis's table and sites
+ * @param comparison null unless it was asked for and the job completed
  */
 public record RunOutcome(
     SimulationOptions options,
@@ -31,7 +33,8 @@ public record RunOutcome(
     Path model,
     @Nullable OnTest test,
     Map<String, List<String>> refusals,
-    List<String> warnings) {
+    List<String> warnings,
+    @Nullable ModelComparison comparison) {
   /** How the finished model does on the test set. */
   public record OnTest(@Nullable Double loss, @Nullable Scores scores) {}
 
@@ -42,6 +45,9 @@ public record RunOutcome(
       json.put("partition", "column:" + siteColumn);
     }
     backend().ifPresent(backend -> json.put("backend", backend));
+    if (comparison != null) {
+      json.put("comparison", comparison.fields());
+    }
     if (test != null) {
       json.put("testLoss", test.loss());
       json.put("testScores", test.scores());

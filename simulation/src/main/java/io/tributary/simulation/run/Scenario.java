@@ -41,6 +41,7 @@ public final class Scenario {
   @Nullable String partition;
   double dropout;
   boolean masks;
+  boolean compare;
   @Nullable Long seed;
   @Nullable Integer rounds;
   @Nullable Integer cohort;
@@ -80,7 +81,7 @@ public final class Scenario {
     return this;
   }
 
-  /** A table or images that no site has. */
+  /** A table, images or texts that no site has. */
   public Scenario test(@Nullable Path test) {
     this.test = test;
     return this;
@@ -113,6 +114,14 @@ public final class Scenario {
   /** Whether the masks of secure aggregation are really computed. */
   public Scenario masks(boolean masks) {
     this.masks = masks;
+    return this;
+  }
+
+  /**
+   * Whether each site alone and the pooled data are trained too, and compared with the federation.
+   */
+  public Scenario compare(boolean compare) {
+    this.compare = compare;
     return this;
   }
 

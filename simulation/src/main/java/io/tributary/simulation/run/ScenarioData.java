@@ -5,12 +5,12 @@ import static java.util.Objects.requireNonNull;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
-import io.tributary.client.data.TableExamples;
-import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextDataset;
+import io.tributary.client.scoring.ScoringSet;
+import io.tributary.client.scoring.TestSets;
 import io.tributary.client.train.ProgramFile;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.usage.Require;
@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
@@ -132,15 +131,17 @@ final class ScenarioData {
 
   ScaledRows testRows(Path test, TableConfig model) {
     Table table = listener.read(scenario.reading.table(test, false));
-    TableReading reading =
-        new TableReading(table, IntStream.range(0, table.rows()), model).understood();
-    reading.problems().forEach(warning -> listener.warning(OneLine.of(warning.toString())));
-    Require.that(
-        reading.usable().length > 0, "--test " + test + " has no row without a missing value");
-    return reading
-        .scaled(
-            reading.usable(), TableExamples.scaledHere(model, reading, reading.usable()).features())
-        .assembled(model.inputs() + 1);
+    return TestSets.rows(table, model, "--test", listener::warning).assembled(model.inputs() + 1);
+  }
+
+  ScoringSet.OfTexts testTexts(Path test, JobSpec job) {
+    SiteData texts =
+        TestSets.read(
+            job,
+            scenario.reading.texts(test, scenario.text, scenario.label),
+            null,
+            listener::warning);
+    return TestSets.texts(job, texts, "--test " + test, listener::warning);
   }
 
   /** Reads texts that are dealt by paragraphs: each file of the data, or the built-in ones. */

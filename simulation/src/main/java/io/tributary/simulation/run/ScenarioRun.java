@@ -1,7 +1,10 @@
 package io.tributary.simulation.run;
 
+import io.tributary.client.scoring.Baseline;
+import io.tributary.client.scoring.ScoringSet;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
@@ -12,6 +15,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.virtual.AnalysisPreview;
+import io.tributary.simulation.virtual.BaselineRuns;
 import io.tributary.simulation.virtual.Cluster;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.Liars;
@@ -24,6 +28,8 @@ import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.SimulationRules;
 import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.Evaluation;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
@@ -115,8 +121,8 @@ public final class ScenarioRun {
         (model instanceof ExternalConfig) == (scenario.network != null || scenario.trainer != null),
         "a job with model.external needs --network FILE or --trainer COMMAND, and no other job takes them");
     Require.that(
-        scenario.test == null || model instanceof TableConfig,
-        "--test is for jobs with data.features or data.image: leave it out");
+        scenario.test == null || !(model instanceof ExternalConfig),
+        "--test does not go with model.external: leave it out");
   }
 
   private SimulationOptions resolve(
@@ -168,10 +174,17 @@ public final class ScenarioRun {
         scenario.test == null || stated.model().personal() == null,
         "--test does not go with model.personal: only the sites have whole models; leave it out");
     ScaledRows tested =
-        scenario.test == null
-            ? null
-            : data.testRows(scenario.test, (TableConfig) stated.modelConfig());
+        scenario.test != null && stated.modelConfig() instanceof TableConfig table
+            ? data.testRows(scenario.test, table)
+            : null;
     SimulationOptions options = Kinds.with(resolve(out, workers, rows), "test", tested);
+    if (scenario.compare) {
+      Baseline.requirePossible(options.job());
+    }
+    ScoringSet.OfTexts testTexts =
+        scenario.test == null || tested != null
+            ? null
+            : data.testTexts(scenario.test, options.job());
     Optional<Cluster> cluster = scenario.cluster();
     Require.that(
         cluster.isEmpty() || workers == null,
@@ -187,14 +200,38 @@ public final class ScenarioRun {
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
+    RunOutcome.OnTest onTest = null;
+    if (result.isCompleted() && tested != null) {
+      onTest = onTest(stated, result, model, tested);
+    } else if (result.isCompleted() && testTexts != null) {
+      onTest = onTest(options.job(), model, testTexts);
+    }
     return new RunOutcome(
         options,
         result,
         scenario.siteColumn,
         model.path(),
-        tested != null && result.isCompleted() ? onTest(stated, result, model, tested) : null,
+        onTest,
         refusals,
-        warnings);
+        warnings,
+        scenario.compare && result.isCompleted()
+            ? BaselineRuns.compare(options, model, listener.scoring())
+            : null);
+  }
+
+  private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, ScoringSet.OfTexts texts) {
+    try (TrainingEngine engine =
+        new TrainingEngine(scenario.threads, 1, Precision.of("--precision", scenario.precision))) {
+      Evaluation evaluation =
+          texts.evaluate(
+              engine, model.weights(model.description()), listener.scoring().of("--test"));
+      AnswerSums answers =
+          texts.model().head().languageModel()
+              ? new AnswerSums(List.of(evaluation.rightCount()), List.of())
+              : evaluation.answers();
+      return new RunOutcome.OnTest(
+          evaluation.meanLoss(), answers.scores(job, evaluation.targetCount()));
+    }
   }
 
   private static RunOutcome.OnTest onTest(

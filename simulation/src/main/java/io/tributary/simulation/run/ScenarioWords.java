@@ -22,6 +22,7 @@ final class ScenarioWords {
     all.add("partition", scenario.partition);
     all.add("dropout", scenario.dropout);
     all.add("masks", scenario.masks);
+    all.add("compare", scenario.compare ? true : null);
     all.add("seed", scenario.seed);
     all.add("rounds", scenario.rounds);
     all.add("cohort", scenario.cohort);

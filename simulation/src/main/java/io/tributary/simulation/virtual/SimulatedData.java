@@ -61,8 +61,18 @@ public sealed interface SimulatedData
    *
    * @param size in {@link #unit}s
    * @param trainer on it, with a worker's engine; to plan, it needs none
+   * @param data null where the trainer is not Tributary's own
    */
-  record Site(int size, Function<TrainingEngine, LocalTrainer> trainer) {}
+  record Site(int size, Function<TrainingEngine, LocalTrainer> trainer, Supplier<SiteData> data) {
+    /** With a trainer that keeps its data to itself. */
+    public Site(int size, Function<TrainingEngine, LocalTrainer> trainer) {
+      this(size, trainer, null);
+    }
+
+    static Site of(int size, Supplier<SiteData> data) {
+      return new Site(size, engine -> new ModelTrainer(engine, data.get()), data);
+    }
+  }
 
   /**
    * Gives everything to exactly one site, by these arguments alone.
@@ -122,9 +132,9 @@ public sealed interface SimulatedData
       if (job.modelConfig() instanceof TextModelConfig model
           && !model.tokenizer().equals(TextModelConfig.BYTES)) {
         SiteData kept = data.get();
-        return new Site(text.size(), engine -> new ModelTrainer(engine, kept));
+        return Site.of(text.size(), () -> kept);
       }
-      return new Site(text.size(), engine -> new ModelTrainer(engine, data.get()));
+      return Site.of(text.size(), data);
     }
 
     @Override
@@ -353,7 +363,7 @@ public sealed interface SimulatedData
       }
       if (network == null) {
         SiteData data = new SiteData(table, rows, noise);
-        return new Site(rows.length, engine -> new ModelTrainer(engine, data));
+        return Site.of(rows.length, () -> data);
       }
       LocalTrainer trainer =
           new NetworkTrainer(network, kind, NumericTable.of(table, rows, numbers(job)), threads);

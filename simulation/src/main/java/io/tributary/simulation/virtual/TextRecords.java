@@ -5,7 +5,6 @@ import static io.tributary.common.config.UserErrorException.usage;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
@@ -43,7 +42,7 @@ public record TextRecords(SortedMap<String, TextDataset> parts) implements Simul
 
   private static Site site(TextDataset texts) {
     SiteData data = SiteData.of(texts); // one for all tasks: it keeps its tokens
-    return new Site(texts.textCount(), engine -> new ModelTrainer(engine, data));
+    return Site.of(texts.textCount(), () -> data);
   }
 
   /** In the order of the parts. */

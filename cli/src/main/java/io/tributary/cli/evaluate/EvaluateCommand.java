@@ -1,0 +1,214 @@
+package io.tributary.cli.evaluate;
+
+import io.tributary.cli.Output;
+import io.tributary.cli.Usage;
+import io.tributary.cli.Verb;
+import io.tributary.cli.model.ModelPath;
+import io.tributary.cli.options.TableOptions;
+import io.tributary.cli.predict.AskedModel;
+import io.tributary.cli.progress.Counted;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.Table;
+import io.tributary.client.scoring.FittedScores;
+import io.tributary.client.scoring.ScoringProgress;
+import io.tributary.client.scoring.ScoringSet;
+import io.tributary.client.scoring.TestScores;
+import io.tributary.client.scoring.TestSets;
+import io.tributary.common.analysis.FittedModel;
+import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.config.ThreadsVariable;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.usage.Require;
+import io.tributary.training.TrainingEngine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tributary evaluate}: a model's scores on a test set, beside those of its base. */
+@Command(
+    name = "evaluate",
+    description = {
+      "Score a model on your own data, beside its base model.",
+      "It prints the task's usual scores with 95%% confidence intervals, a classifier's confusion matrix, and a few answers of a chat model. All of the data is scored, so name data that the model was not trained on. See docs/how-to/evaluating.md."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tributary evaluate --model run --data test.csv",
+      "  tributary evaluate --model run --data mails.csv --text body --label kind",
+      "  tributary evaluate --model run --data chats.jsonl --output json"
+    })
+@SuppressWarnings("NullAway.Init") // picocli sets the options
+final class EvaluateCommand extends Verb {
+  @Option(
+      names = "--model",
+      converter = ModelPath.class,
+      paramLabel = "DIR",
+      required = true,
+      description =
+          ModelPath.HELP
+              + " Or a Hugging Face model with a trained head, by its name or directory.")
+  private Path model;
+
+  @Option(
+      names = "--data",
+      required = true,
+      description =
+          "A table, images, texts or conversations, with the right answers: a file or a directory.")
+  private Path data;
+
+  @Option(
+      names = "--text",
+      split = ",",
+      paramLabel = "COLUMN",
+      description =
+          "Texts: the columns to read; two for a pair. Default: those of --config, or text.")
+  private @Nullable List<String> text;
+
+  @Option(
+      names = "--label",
+      paramLabel = "COLUMN",
+      description =
+          "Texts: the column of their labels. Default: that of --config or of the job, or label.")
+  private @Nullable String label;
+
+  @Option(
+      names = "--initial-weights",
+      converter = ModelPath.class,
+      paramLabel = "DIR",
+      description =
+          "The model that the job's model.initial-weights names, which is the base then. In a coordinator's home it is found without this.")
+  private @Nullable Path initialWeights;
+
+  @Mixin private TableOptions tables;
+  @Mixin private Output output;
+
+  private final Counted shown = new Counted();
+  private final ScoringProgress progress = shown::at;
+  private final List<String> warnings = new ArrayList<>();
+  private final List<SampleAnswers.Sample> samples = new ArrayList<>();
+
+  @Override
+  public Integer call() throws IOException {
+    AskedModel asked = AskedModel.at(model);
+    ModelConfig config = asked.description().config();
+    Usage.require(
+        config instanceof TextModelConfig || (text == null && label == null),
+        "--text and --label are for texts, but the model reads a table or images: leave them out. A site's file, named by --config, can rename columns");
+    TestScores scores =
+        config instanceof TextModelConfig
+            ? onTexts(asked)
+            : config instanceof TableConfig table ? onRows(asked, table) : ofAnalysis(asked);
+    LiveLine.finish();
+    Map<String, Object> json = scores.fields();
+    if (!samples.isEmpty()) {
+      json.put("answers", samples);
+    }
+    json.put("warnings", warnings);
+    return output.print(
+        json,
+        out -> {
+          out.print(scores.text());
+          samples.forEach(sample -> out.print("\n" + sample.text()));
+        });
+  }
+
+  private void warn(String warning) {
+    warnings.add(warning);
+    err().println("warning: " + warning);
+  }
+
+  private TestScores ofAnalysis(AskedModel asked) {
+    FittedModel fitted =
+        Require.stated(
+            asked.fitted().orElse(null),
+            model
+                + " holds an external network, which only its own program can compute: let its sites evaluate it, by a job with rounds: 0");
+    Usage.require(
+        initialWeights == null, "an analysis has no initial weights: leave out --initial-weights");
+    AnalysisRules rules =
+        AnalysisState.in(new ModelDirectory(model)).orElseThrow().header().plan().rules();
+    Table table = tables.read(data);
+    LiveLine.show(shown);
+    return FittedScores.of(fitted, rules.outcome(), table, this::warn, progress);
+  }
+
+  private TestScores onRows(AskedModel asked, TableConfig table) throws IOException {
+    ModelOrigin origin = new ModelOrigin(asked, initialWeights);
+    if (table.features().stream().anyMatch(feature -> feature.scale() != null)) {
+      warn(
+          "columns with scale: site are scaled by this data's own mean and deviation, as at a new site");
+    }
+    return score(
+        asked,
+        origin,
+        ScoringSet.OfRows.all(
+            table, TestSets.rows(tables.read(data), table, "--data", this::warn)));
+  }
+
+  private TestScores onTexts(AskedModel asked) throws IOException {
+    Usage.require(
+        !tables.stated().excludesTexts(),
+        "--decimal-comma and --resize are not for texts: leave them out");
+    ModelOrigin origin = new ModelOrigin(asked, initialWeights);
+    JobSpec job = origin.textJob();
+    Path tokenizer = model.resolve(ModelDirectory.TOKENIZER_FILE);
+    LiveLine.show("reads " + data.getFileName());
+    SiteData read =
+        TestSets.read(
+            job,
+            tables.texts(data, text, label),
+            job.model().base() == null && Files.exists(tokenizer) ? tokenizer : null,
+            this::warn);
+    ScoringSet.OfTexts texts = TestSets.texts(job, read, data.toString(), this::warn);
+    TestScores scores = score(asked, origin, texts);
+    if (read.conversations().isPresent()) {
+      samples.addAll(
+          SampleAnswers.of(
+              asked,
+              origin.firstWeights(),
+              IntStream.of(ScoringSet.flat(texts.records()))
+                  .mapToObj(read.conversations().orElseThrow()::get)
+                  .toList(),
+              progress));
+    }
+    return scores;
+  }
+
+  private TestScores score(AskedModel asked, ModelOrigin origin, ScoringSet records)
+      throws IOException {
+    float[] first = origin.firstWeights();
+    if (first == null) {
+      warn(
+          "the base is not scored, because the job's model.initial-weights are not here: name them by --initial-weights DIR");
+    }
+    LiveLine.show(shown);
+    try (TrainingEngine engine =
+        new TrainingEngine(
+            ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()), 1)) {
+      return new TestScores(
+          records.score(engine, asked.weights().get(), progress.of("model")),
+          first == null
+              ? null
+              : new TestScores.Base(
+                  origin.base(), records.score(engine, first, progress.of("base"))),
+          records.unit(),
+          asked.classes(),
+          progress);
+    }
+  }
+}

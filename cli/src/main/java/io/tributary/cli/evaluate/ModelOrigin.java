@@ -1,0 +1,124 @@
+package io.tributary.cli.evaluate;
+
+import io.tributary.cli.Usage;
+import io.tributary.cli.predict.AskedModel;
+import io.tributary.client.scoring.Baseline;
+import io.tributary.client.scoring.FinishedJob;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.DataRules;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ModelSpec;
+import io.tributary.common.job.RoundRules;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.RecurrentConfig;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.store.CoordinatorHome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The job that made a model, where its home still tells it, and the weights that it started from.
+ */
+final class ModelOrigin {
+  private final AskedModel model;
+  private final ModelConfig config;
+  private final Path home; // of a coordinator, if the model lies in one
+  private final Optional<JobSpec> job;
+  private final @Nullable Path initial;
+
+  /** The initial weights are those that the user names, if any. */
+  ModelOrigin(AskedModel model, @Nullable Path initialWeights) throws IOException {
+    this.model = model;
+    this.config = model.description().config();
+    this.home = model.path().toAbsolutePath().resolve("../../..").normalize();
+    Optional<JobSpec> inLedger = inLedger();
+    Usage.require(
+        inLedger.map(known -> known.model().personal()).isEmpty(),
+        "the job has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home");
+    this.job = inLedger.or(() -> FinishedJob.beside(model.path()));
+    this.initial = initialWeights == null ? imported() : initialWeights;
+    if (initialWeights != null) {
+      job.ifPresent(known -> Baseline.requireStart(known, initialWeights));
+    }
+  }
+
+  private Optional<JobSpec> inLedger() {
+    try {
+      return Files.exists(CoordinatorHome.ledger(home))
+          ? Optional.of(JobReader.of(home).spec(model.description().run()))
+          : Optional.empty();
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(ModelOrigin.class).debug("the model's job is not known", e);
+      return Optional.empty();
+    }
+  }
+
+  private Optional<String> initialDigest() {
+    return job.map(known -> known.model().initialWeights());
+  }
+
+  private @Nullable Path imported() throws IOException {
+    if (initialDigest().isEmpty() || !Files.isDirectory(home.resolve("imported"))) {
+      return null;
+    }
+    try (Stream<Path> all = Files.list(home.resolve("imported"))) {
+      return all.filter(path -> new ModelDirectory(path).describes(initialDigest().orElseThrow()))
+          .findAny()
+          .orElse(null);
+    }
+  }
+
+  /** Null if the job started from a model that is not at hand. */
+  float @Nullable [] firstWeights() throws IOException {
+    return initial == null && initialDigest().isPresent()
+        ? null
+        : Baseline.firstWeights(config, job.map(JobSpec::seed).orElse(0L), initial);
+  }
+
+  /** What the first weights are, in words. */
+  String base() {
+    if (initial != null) {
+      return "the model that training started from";
+    }
+    if (config.base() == null) {
+      return "the same network with untrained weights";
+    }
+    return model.description().textConfig().head().languageModel() || config.base().classifier()
+        ? "the pretrained model before fine-tuning"
+        : "the pretrained model with an untrained head, so it only guesses";
+  }
+
+  /** A job that reads texts as the model's own did. */
+  JobSpec textJob() {
+    return job.orElseGet(
+        () -> {
+          Map<String, Object> keys = Kinds.parameters(config);
+          if (config instanceof RecurrentConfig recurrent) {
+            keys.put(
+                "recurrent", new ModelSpec.Recurrent(recurrent.cell(), recurrent.embeddingWidth()));
+          }
+          return Usage.checked(
+              () ->
+                  JobSpec.builder()
+                      .name("evaluate")
+                      .rounds(1)
+                      .model(Kinds.create(ModelSpec.class, keys))
+                      .data(
+                          DataRules.builder()
+                              .classes(model.classes().isEmpty() ? null : model.classes())
+                              .build())
+                      .local(LocalTraining.ofSteps(1, 1, 1))
+                      .round(RoundRules.builder().cohort(1).build())
+                      .build());
+        });
+  }
+}

@@ -1,0 +1,222 @@
+package io.tributary.client.scoring;
+
+import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.ForestPlot;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.scores.Interval;
+import io.tributary.training.scoring.Bootstrap;
+import io.tributary.training.scoring.Difference;
+import io.tributary.training.scoring.Estimate;
+import io.tributary.training.scoring.Metric;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A federated model beside its baselines, all scored on the same validation records.
+ *
+ * @param pooled null at a real site
+ * @param alone by site
+ * @param onOwnRecords the same models on their own site's validation records only; empty at a real
+ *     site
+ */
+public record ModelComparison(
+    JobSpec job,
+    int records,
+    String unit,
+    ComparedModel federated,
+    @Nullable ComparedModel pooled,
+    SortedMap<String, ComparedModel> alone,
+    SortedMap<String, ComparedModel> onOwnRecords) {
+  private static final int MAX_NAMED_SITES = 10;
+
+  /** Its JSON. */
+  public Map<String, Object> fields() {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("records", records);
+    json.put("unit", unit);
+    json.put("federated", federated.fields());
+    if (pooled != null) {
+      json.put("pooled", pooled.fields());
+    }
+    Map<String, Map<String, Object>> sites = new TreeMap<>();
+    alone.forEach((site, model) -> sites.put(site, model.fields()));
+    onOwnRecords.forEach(
+        (site, model) ->
+            Objects.requireNonNull(sites.get(site)).put("onOwnRecords", model.fields()));
+    json.put("alone", pooled == null ? sites.get(alone.firstKey()) : sites);
+    json.put("conclusions", conclusions());
+    return json;
+  }
+
+  /** One table, and what follows from it. */
+  public String text() {
+    return new Sheet(List.of(table("Was it worth joining?", models()), prose())).terminal();
+  }
+
+  /** The same for a report, with a plot of each score's differences. */
+  public List<Sheet.Section> sections() {
+    List<Sheet.Section> sections = new ArrayList<>();
+    federated.scores().keySet().forEach(metric -> sections.add(plot(metric)));
+    sections.addAll(
+        List.of(
+            table("Comparison", models()),
+            prose(),
+            table("Sites alone on their own records", onOwnRecords)));
+    return sections;
+  }
+
+  private Map<String, ComparedModel> models() {
+    Map<String, ComparedModel> all = new LinkedHashMap<>();
+    all.put("federated", federated);
+    if (pooled != null) {
+      all.put("pooled", pooled);
+    }
+    alone.forEach((site, model) -> all.put(site + " alone", model));
+    return all;
+  }
+
+  private Sheet.Table table(String title, Map<String, ComparedModel> models) {
+    List<List<Object>> rows = new ArrayList<>();
+    for (Metric metric : federated.scores().keySet()) {
+      models.forEach(
+          (name, model) -> {
+            Estimate score = model.scores().get(metric);
+            Difference difference = model.differences().get(metric);
+            List<Object> row =
+                new ArrayList<>(
+                    List.of(
+                        name,
+                        model.examples() == null ? "" : model.examples(),
+                        metric.toString(),
+                        score == null
+                            ? "diverged"
+                            : new Sheet.Figure(
+                                score.value(), String.format(Locale.ROOT, "%.4f", score.value()))));
+            row.addAll(
+                difference == null
+                    ? List.of("", "", "")
+                    : List.of(
+                        difference.estimate().signed(),
+                        new Sheet.Figure(difference.p(), difference.pText()),
+                        difference.verdict().toString()));
+            rows.add(row);
+          });
+    }
+    return new Sheet.Table(
+        title,
+        List.of(
+            "model",
+            "examples",
+            "score",
+            "value",
+            "federated minus it (95% CI)",
+            "p",
+            "federated is"),
+        rows);
+  }
+
+  private ForestPlot plot(Metric metric) {
+    List<ForestPlot.Row> rows = new ArrayList<>();
+    models()
+        .forEach(
+            (name, model) -> {
+              Difference difference = model.differences().get(metric);
+              if (difference != null) {
+                Estimate estimate = difference.estimate();
+                Interval drawn =
+                    Objects.requireNonNullElse(
+                        estimate.interval(), new Interval(estimate.value(), estimate.value()));
+                rows.add(
+                    new ForestPlot.Row(
+                        name,
+                        estimate.value(),
+                        drawn.lower(),
+                        drawn.upper(),
+                        estimate.signed() + (estimate.interval() == null ? ", no interval" : "")));
+              }
+            });
+    return new ForestPlot(
+        "Was it worth joining? By " + metric,
+        "federated %s minus the other model's; the federation is better to the %s"
+            .formatted(metric, metric.lowerIsBetter() ? "left" : "right"),
+        false,
+        rows);
+  }
+
+  private Sheet.Prose prose() {
+    return new Sheet.Prose("Conclusions", Sheet.Look.PLAIN, conclusions());
+  }
+
+  private List<String> conclusions() {
+    List<String> lines = new ArrayList<>();
+    for (Metric metric : federated.scores().keySet()) {
+      if (pooled == null) {
+        alone.values().forEach(model -> lines.add(sentence(metric, model, "this site alone")));
+      } else {
+        lines.add(sentence(metric, pooled, "pooled training"));
+        lines.add(
+            "By " + metric + " on each site's own records, joining is " + bySite(metric) + ".");
+      }
+    }
+    lines.add(
+        "All models are scored on the same %d validation %s, which no run trained on."
+            .formatted(records, unit));
+    lines.add(
+        records < Bootstrap.MIN_RECORDS
+            ? "An interval needs at least %d records.".formatted(Bootstrap.MIN_RECORDS)
+            : "The intervals cover the choice of these records, and not that of the seed.");
+    if (job.protectsRecords()) {
+      lines.add(
+          "Only the federation trained with DP-SGD. These scores have no noise, so epsilon does not cover them.");
+    }
+    if (!job.server().equals(ServerRules.DEFAULT) || job.algorithm() != null) {
+      lines.add("Only the federation used the job's server optimizer and algorithm.");
+    }
+    if (job.keep() == JobSpec.Keep.BEST) {
+      lines.add(
+          "Each run kept its best round by its own validation records, which flatters its scores on them.");
+    }
+    return lines;
+  }
+
+  private static String sentence(Metric metric, ComparedModel model, String name) {
+    Difference difference = model.differences().get(metric);
+    if (difference == null) {
+      return "There is no %s of %s, because it diverged.".formatted(metric, name);
+    }
+    return difference.verdict() == Difference.Verdict.WITHIN_CHANCE
+        ? "By %s, the difference from %s is within chance.".formatted(metric, name)
+        : "By %s, the federated model is %s than %s.".formatted(metric, difference.verdict(), name);
+  }
+
+  private String bySite(Metric metric) {
+    Map<String, List<String>> sites = new TreeMap<>();
+    onOwnRecords.forEach(
+        (site, model) -> {
+          Difference difference = model.differences().get(metric);
+          sites
+              .computeIfAbsent(
+                  difference == null ? "not compared" : difference.verdict().toString(),
+                  any -> new ArrayList<>())
+              .add(site);
+        });
+    return sites.entrySet().stream()
+        .map(
+            each ->
+                each.getKey()
+                    + " at "
+                    + (each.getValue().size() > MAX_NAMED_SITES
+                        ? each.getValue().size() + " sites"
+                        : String.join(", ", each.getValue())))
+        .collect(Collectors.joining("; "));
+  }
+}

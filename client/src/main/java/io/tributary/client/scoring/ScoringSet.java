@@ -1,0 +1,164 @@
+package io.tributary.client.scoring;
+
+import io.tributary.common.job.Objective;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.Evaluation;
+import io.tributary.training.TextScorer;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.chat.ChatExamples;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.Examples;
+import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.scoring.ScoredExample;
+import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/** The records that models are scored on. A record is a list of usable rows or texts. */
+public sealed interface ScoringSet {
+  /** What a record is, in the plural. */
+  String unit();
+
+  ScoredRecords score(TrainingEngine engine, float[] weights, ScoringProgress progress);
+
+  /** Each of these rows or texts as a record. */
+  static List<int[]> singly(IntStream indices) {
+    return indices.mapToObj(index -> new int[] {index}).toList();
+  }
+
+  static int[] flat(List<int[]> records) {
+    return records.stream().flatMapToInt(IntStream::of).toArray();
+  }
+
+  /** Rows of a table, or images. */
+  record OfRows(TableConfig model, ScaledRows rows, List<int[]> records) implements ScoringSet {
+    public static OfRows all(TableConfig model, ScaledRows rows) {
+      return new OfRows(model, rows, singly(IntStream.range(0, rows.count())));
+    }
+
+    @Override
+    public String unit() {
+      return flat(records).length > records.size()
+          ? "persons"
+          : model.image() == null ? "rows" : "images";
+    }
+
+    /** The rows of all records, in their order. */
+    ScaledRows chosen() {
+      int[] chosen = flat(records);
+      return new ScaledRows(chosen.length, (row, into) -> rows.source().read(chosen[row], into));
+    }
+
+    @Override
+    public ScoredRecords score(TrainingEngine engine, float[] weights, ScoringProgress progress) {
+      ScaledRows chosen = chosen();
+      try (TableEngine own = TableEngine.of(engine, model, weights)) {
+        List<ScoredExample> all =
+            own.score(chosen, done -> progress.at("scores example", done, chosen.count()));
+        List<List<ScoredExample>> scored = new ArrayList<>();
+        int first = 0;
+        for (int[] record : records) {
+          scored.add(List.copyOf(all.subList(first, first + record.length)));
+          first += record.length;
+        }
+        return new ScoredRecords(Objective.of(model), scored);
+      }
+    }
+  }
+
+  /**
+   * Texts or conversations.
+   *
+   * @param running whether it is running text, whose passages stand in for records
+   */
+  record OfTexts(TextModelConfig model, RecordExamples texts, List<int[]> records, boolean running)
+      implements ScoringSet {
+    /** Enough to resample, and so few that neighbouring windows stay together. */
+    private static final int PASSAGES = 50;
+
+    /** A job's validation examples. The windows of a tagged text stay one record. */
+    static OfTexts of(TextModelConfig model, Examples examples, boolean running) {
+      TokenBatch one = TokenBatch.of(model, 1);
+      IntStream.Builder firsts = IntStream.builder();
+      for (int i = 0; i < examples.count(); i++) {
+        one.clear();
+        examples.fill(i, one, 0);
+        if (!one.continues(0)) {
+          firsts.add(i);
+        }
+      }
+      int[] bounds = firsts.add(examples.count()).build().toArray();
+      RecordExamples texts =
+          new RecordExamples() {
+            @Override
+            public boolean isUsable(int index) {
+              return true;
+            }
+
+            @Override
+            public void fill(
+                int index,
+                boolean whole,
+                RandomGenerator random,
+                TokenBatch batch,
+                Runnable filled) {
+              for (int i = bounds[index]; i < bounds[index + 1]; i++) {
+                batch.clear();
+                examples.fill(i, batch, 0);
+                filled.run();
+              }
+            }
+          };
+      return new OfTexts(model, texts, singly(IntStream.range(0, bounds.length - 1)), running);
+    }
+
+    @Override
+    public String unit() {
+      return running
+          ? "passages"
+          : flat(records).length > records.size()
+              ? "persons"
+              : texts instanceof ChatExamples ? "conversations" : "texts";
+    }
+
+    @Override
+    public ScoredRecords score(TrainingEngine engine, float[] weights, ScoringProgress progress) {
+      TextScorer scorer = engine.use(model).scorer(weights);
+      Runnable counter = counter(progress);
+      ScoredRecords scored =
+          new ScoredRecords(
+              Objective.of(model),
+              records.stream()
+                  .map(
+                      record ->
+                          IntStream.of(record)
+                              .boxed()
+                              .flatMap(text -> scorer.score(texts, text, counter).stream())
+                              .toList())
+                  .toList());
+      return running ? scored.inPassages(PASSAGES) : scored;
+    }
+
+    /** The sums that a site would report of these records. */
+    public Evaluation evaluate(TrainingEngine engine, float[] weights, ScoringProgress progress) {
+      return engine.use(model).scorer(weights).evaluate(texts, flat(records), counter(progress));
+    }
+
+    private Runnable counter(ScoringProgress progress) {
+      AtomicLong total = new AtomicLong();
+      AtomicLong done = new AtomicLong();
+      TokenBatch one = TokenBatch.of(model, 1);
+      for (int text : flat(records)) {
+        texts.fill(text, true, new SplittableRandom(0), one, total::incrementAndGet);
+      }
+      return () -> progress.at("scores example", done.incrementAndGet(), total.get());
+    }
+  }
+}

@@ -1,0 +1,246 @@
+package io.tributary.client.scoring;
+
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.Scores;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.tags.TagSet;
+import io.tributary.training.scoring.Bootstrap;
+import io.tributary.training.scoring.Difference;
+import io.tributary.training.scoring.Estimate;
+import io.tributary.training.scoring.Metric;
+import io.tributary.training.scoring.ScoredExample;
+import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.scoring.TypeCounts;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A model's scores on a test set beside those of its base, for people and as JSON. */
+public final class TestScores {
+  private static final int MAX_SHOWN_CLASSES = 20;
+  private static final int MAX_LISTED_CONFUSIONS = 30;
+
+  /** What a model is shown beside, in words, and its answers to the same records. */
+  public record Base(String description, ScoredRecords scored) {}
+
+  private final ScoredRecords model;
+  private final @Nullable Base base;
+  private final String unit;
+  private final List<String> types;
+  private final Map<Metric, Estimate> scores;
+  private final Map<Metric, Estimate> baseScores;
+  private final List<Difference> differences;
+
+  /** Computes all intervals. The classes are those of the model's head, if it has any. */
+  public TestScores(
+      ScoredRecords model,
+      @Nullable Base base,
+      String unit,
+      List<String> classes,
+      ScoringProgress progress) {
+    if (!model.isFinite() || (base != null && !base.scored.isFinite())) {
+      throw UserErrorException.failed(
+          "the %s's loss on this data is not finite, so there are no scores: look for extreme values in the data, or train with a lower learning rate"
+              .formatted(model.isFinite() ? "base" : "model"));
+    }
+    this.model = model;
+    this.base = base;
+    this.unit = unit;
+    this.types =
+        model.objective() == Objective.TOKEN_CLASSIFICATION ? new TagSet(classes).types() : classes;
+    AtomicLong done = new AtomicLong();
+    Runnable resampled =
+        () ->
+            progress.at(
+                "computes the intervals: resample",
+                done.incrementAndGet(),
+                (base == null ? 1L : 2L) * (Bootstrap.RESAMPLES + 1));
+    this.scores = model.scores(types.size(), resampled);
+    this.baseScores = base == null ? Map.of() : base.scored.scores(types.size(), resampled);
+    progress.at("compares the model with its base", 0, 0);
+    this.differences =
+        base == null
+            ? List.of()
+            : Metric.compared(model.objective()).stream()
+                .map(metric -> model.minus(base.scored, metric))
+                .toList();
+  }
+
+  /** Its JSON. */
+  public Map<String, Object> fields() {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("objective", model.objective().toString());
+    json.put("records", model.records().size());
+    json.put("unit", unit);
+    json.put("predictions", predictions());
+    if (!types.isEmpty()) {
+      json.put("classes", types);
+    }
+    json.putAll(fields(model, scores));
+    if (base != null) {
+      Map<String, Object> ofBase = fields(base.scored, baseScores);
+      ofBase.put("description", base.description);
+      json.put("base", ofBase);
+      json.put("difference", Difference.fields(differences));
+    }
+    return json;
+  }
+
+  private Map<String, Object> fields(ScoredRecords scored, Map<Metric, Estimate> estimates) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    estimates.forEach((metric, estimate) -> estimate.putInto(json, metric.key()));
+    if (!types.isEmpty()) {
+      json.put("byClass", byClass(scored));
+    }
+    if (classifies()) {
+      json.put("confusionMatrix", scored.confusionMatrix(types.size()));
+    }
+    return json;
+  }
+
+  private boolean classifies() {
+    return model.objective() == Objective.CLASSIFICATION;
+  }
+
+  private long predictions() {
+    return model.examples().mapToLong(ScoredExample::targets).sum();
+  }
+
+  private List<Scores.OfClass> byClass(ScoredRecords scored) {
+    List<Scores.OfClass> all = new ArrayList<>();
+    for (TypeCounts type : scored.counts(types.size())) {
+      all.add(
+          new Scores.OfClass(
+              types.get(all.size()), type.expected(), type.f1(), type.precision(), type.recall()));
+    }
+    return all;
+  }
+
+  /** The tables, and how to read them. */
+  public String text() {
+    List<List<Object>> rows = new ArrayList<>();
+    scores.forEach(
+        (metric, score) ->
+            rows.add(
+                Sheet.row(
+                    metric,
+                    score.text(),
+                    Optional.ofNullable(baseScores.get(metric)).map(Estimate::text).orElse("-"))));
+    List<Sheet.Section> sections = new ArrayList<>();
+    sections.add(
+        new Sheet.Table(
+            "Scores on %d %s, with 95%% confidence intervals"
+                .formatted(model.records().size(), unit),
+            List.of("score", "model", "base"),
+            rows));
+    sections.add(new Sheet.Prose("What they say", Sheet.Look.PLAIN, remarks()));
+    if (classifies()) {
+      sections.add(confusions());
+    }
+    if (!types.isEmpty()) {
+      sections.add(
+          new Sheet.Table(
+              "By class",
+              List.of("class", "support", "precision", "recall", "F1"),
+              byClass(model).stream()
+                  .map(
+                      each ->
+                          Sheet.row(
+                              each.name(),
+                              each.support(),
+                              Scores.shown(each.precision(), null),
+                              Scores.shown(each.recall(), null),
+                              Scores.shown(each.f1(), null)))
+                  .toList()));
+    }
+    return new Sheet(sections).terminal();
+  }
+
+  private List<String> remarks() {
+    List<String> lines = new ArrayList<>();
+    if (base != null) {
+      lines.add("The base is " + base.description + ".");
+    }
+    for (Difference each : differences) {
+      lines.add(
+          "By %s, %s: %s."
+              .formatted(
+                  each.metric(),
+                  each.verdict() == Difference.Verdict.WITHIN_CHANCE
+                      ? "the difference from the base is within chance"
+                      : "the model is " + each.verdict() + " than the base",
+                  each.estimate().signed()));
+    }
+    switch (model.objective()) {
+      case CLASSIFICATION -> {
+        Scores.OfClass majority =
+            Collections.max(byClass(model), Comparator.comparingLong(Scores.OfClass::support));
+        lines.add(
+            "Always answering %s has an accuracy of %s."
+                .formatted(
+                    majority.name(),
+                    Scores.shown((double) majority.support() / predictions(), null)));
+        lines.add(
+            "F1, precision and recall are "
+                + (types.size() == 2
+                    ? "those of the class " + types.get(1)
+                    : "means over the classes")
+                + ".");
+      }
+      case TOKEN_CLASSIFICATION ->
+          lines.add(
+              "F1, precision and recall count whole entities. Loss and accuracy count words.");
+      case MULTI_LABEL ->
+          lines.add("F1 counts labels. Accuracy counts the texts with all labels right.");
+      case REGRESSION -> lines.add("RMSE and MAE are in the label's unit.");
+      default ->
+          lines.add("Loss and accuracy are means over " + predictions() + " predicted tokens.");
+    }
+    if (scores.values().stream().anyMatch(score -> score.interval() == null)) {
+      lines.add("A score has no interval if the records are too few, or too much alike.");
+    }
+    return lines;
+  }
+
+  private Sheet.Table confusions() {
+    int[][] matrix = model.confusionMatrix(types.size());
+    if (types.size() <= MAX_SHOWN_CLASSES) {
+      return new Sheet.Table(
+          "Confusion matrix: a row for each true class, a column for each answer",
+          Stream.concat(Stream.of(""), types.stream()).toList(),
+          IntStream.range(0, types.size())
+              .mapToObj(
+                  label ->
+                      Stream.<Object>concat(
+                              Stream.of(types.get(label)), IntStream.of(matrix[label]).boxed())
+                          .toList())
+              .toList());
+    }
+    return new Sheet.Table(
+        "The most frequent errors; --output json has the whole confusion matrix",
+        List.of("true class", "answer", "examples"),
+        model
+            .examples()
+            .map(ScoredExample.Choice.class::cast)
+            .filter(choice -> choice.right() == 0)
+            .sorted(Comparator.comparingInt(choice -> -matrix[choice.label()][choice.answer()]))
+            .map(
+                choice ->
+                    Sheet.row(
+                        types.get(choice.label()),
+                        types.get(choice.answer()),
+                        matrix[choice.label()][choice.answer()]))
+            .distinct()
+            .limit(MAX_LISTED_CONFUSIONS)
+            .toList());
+  }
+}
