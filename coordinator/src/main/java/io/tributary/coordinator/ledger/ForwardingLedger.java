@@ -170,6 +170,31 @@ public abstract class ForwardingLedger implements Ledger {
   }
 
   @Override
+  public void keepSubmitter(String runId, String name) {
+    rows.keepSubmitter(runId, name);
+  }
+
+  @Override
+  public Optional<String> submitter(String runId) {
+    return rows.submitter(runId);
+  }
+
+  @Override
+  public void keepAnswers(String runId, List<AnswerRow> answers) {
+    rows.keepAnswers(runId, answers);
+  }
+
+  @Override
+  public List<AnswerRow> answers(String runId) {
+    return rows.answers(runId);
+  }
+
+  @Override
+  public List<SiteName> contributors(String runId) {
+    return rows.contributors(runId);
+  }
+
+  @Override
   public void keepMask(String runId, MaskRow row) {
     rows.keepMask(runId, row);
   }

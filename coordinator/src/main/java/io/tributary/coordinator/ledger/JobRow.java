@@ -30,6 +30,9 @@ public record JobRow(
     String reason,
     ByteString pseudonymKey,
     Instant submittedAt) {
+  /** How the reason of a stranded job begins. It is stored, so it never changes. */
+  public static final String STRANDED = "too few sites";
+
   /** A job that is submitted to this version. */
   public JobRow(
       String runId,
@@ -59,5 +62,18 @@ public record JobRow(
   public JobRow in(JobState otherState, String otherReason) {
     return new JobRow(
         runId, name, spec, jobJson, otherState, otherReason, pseudonymKey, submittedAt);
+  }
+
+  /**
+   * Whether the job has failed for lack of sites. It is stored as paused, so that its accepted
+   * updates stay and it can be resumed.
+   */
+  public boolean isStranded() {
+    return state == JobState.PAUSED && reason.startsWith(STRANDED);
+  }
+
+  /** Returns the state that people and sites are told. */
+  public JobState shownState() {
+    return isStranded() ? JobState.FAILED : state;
   }
 }

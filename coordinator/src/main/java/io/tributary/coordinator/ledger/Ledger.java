@@ -47,6 +47,21 @@ public interface Ledger extends AutoCloseable {
    */
   void setJobState(String runId, JobState state, String reason);
 
+  /** Keeps who has submitted a job. */
+  void keepSubmitter(String runId, String name);
+
+  /** Who has submitted a job, if that is known. */
+  Optional<String> submitter(String runId);
+
+  /** Keeps answers, each in place of its site's earlier one. */
+  void keepAnswers(String runId, List<AnswerRow> answers);
+
+  /** The answers to a job, by site. */
+  List<AnswerRow> answers(String runId);
+
+  /** The sites with an update in a published round, by name. */
+  List<SiteName> contributors(String runId);
+
   // ---- models ----
 
   /** Makes the initial model the head and starts the transparency log with its entry 0. Once. */

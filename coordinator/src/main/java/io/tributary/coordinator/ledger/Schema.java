@@ -24,7 +24,7 @@ record Schema(List<String> scripts) {
   static final int APPLICATION_ID = 0x5472694c;
 
   /** What this program writes. */
-  static final Schema CURRENT = load(3);
+  static final Schema CURRENT = load(4);
 
   /** Copies the scripts. */
   Schema {

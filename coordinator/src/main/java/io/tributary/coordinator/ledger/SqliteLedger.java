@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *   ├─ {@link LedgerFile}    opens: checks ({@link WriteAheadLog}), schema, switches, permissions
  *   ├─ {@link Promises}    forced after the commit of what sites are told
  *   ├─ {@link Statements}    of the one connection, which is used under one lock
- *   ├─ JobTable, AttemptTable, UploadTable, LogTable    SQL
+ *   ├─ JobTable, AttemptTable, UploadTable, LogTable, StudyTable    SQL
  *   └─ {@link LedgerFailures}    what people are told
  * </pre>
  *
@@ -56,6 +56,7 @@ public final class SqliteLedger implements Ledger {
   private final AttemptTable attempts;
   final UploadTable uploads;
   private final LogTable log;
+  private final StudyTable studies;
 
   @GuardedBy("lock")
   private Connection connection;
@@ -81,6 +82,7 @@ public final class SqliteLedger implements Ledger {
     this.attempts = new AttemptTable(statements);
     this.uploads = new UploadTable(statements);
     this.log = new LogTable(statements);
+    this.studies = new StudyTable(statements);
   }
 
   /**
@@ -208,7 +210,7 @@ public final class SqliteLedger implements Ledger {
           }
         }
       }
-      List<String> unusedRecords = records(id);
+      Object unusedRest = List.of(records(id), answers(id), submitter(id));
     }
   }
 
@@ -512,6 +514,31 @@ public final class SqliteLedger implements Ledger {
           log.addRecord(found.orElseThrow().number(), round, attempt, json);
           return null;
         });
+  }
+
+  @Override
+  public void keepSubmitter(String runId, String name) {
+    writeTo(runId, job -> studies.keepSubmitter(job, name));
+  }
+
+  @Override
+  public Optional<String> submitter(String runId) {
+    return readFrom(runId, studies::submitter).flatMap(Function.identity());
+  }
+
+  @Override
+  public void keepAnswers(String runId, List<AnswerRow> answers) {
+    writeTo(runId, job -> answers.forEach(answer -> studies.keep(job, answer)));
+  }
+
+  @Override
+  public List<AnswerRow> answers(String runId) {
+    return readFrom(runId, studies::answers).orElse(List.of());
+  }
+
+  @Override
+  public List<SiteName> contributors(String runId) {
+    return readFrom(runId, studies::contributors).orElse(List.of());
   }
 
   @Override

@@ -91,9 +91,9 @@ class LedgerFileTest {
   @Test
   void refusesANewerSchemaAndLeavesItAlone() throws Exception {
     fill();
-    change(file, "PRAGMA user_version = 4");
+    change(file, "PRAGMA user_version = 5");
     byte[] before = Files.readAllBytes(file);
-    assertRefused("schema version 4", "up to 3", "use the newer program", "Nothing was changed");
+    assertRefused("schema version 5", "up to 4", "use the newer program", "Nothing was changed");
     assertThat(Files.readAllBytes(file)).isEqualTo(before);
   }
 
@@ -101,7 +101,7 @@ class LedgerFileTest {
   void refusesTablesThatAreNotItsOwn() throws Exception {
     fill();
     change(file, "DROP TRIGGER the_log_is_never_shortened");
-    assertRefused("is damaged", "not those of schema version 3");
+    assertRefused("is damaged", "not those of schema version 4");
   }
 
   @Test

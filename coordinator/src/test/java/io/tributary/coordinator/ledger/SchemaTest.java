@@ -27,7 +27,7 @@ class SchemaTest {
       assertThat(ledger.jobs()).hasSize(1);
     }
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(4);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(5);
       assertThat(Schema.query(connection, "SELECT name FROM pets")).containsExactly("x");
     }
     SqliteLedger.open(file(), then(ADD), LedgerFile.MAX_PAGES).close();
@@ -49,7 +49,7 @@ class SchemaTest {
   void readsAnOlderLedgerWithoutUpgradingIt() throws SQLException {
     fill();
     try (Connection connection = new LedgerFile(file(), then(ADD)).openForReading()) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(3);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(4);
     }
   }
 
@@ -57,8 +57,8 @@ class SchemaTest {
   void knowsItsOwnShapeToTheLetter() throws SQLException {
     fill();
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.CURRENT.hasShape(connection, 3)).isTrue();
-      assertThat(then(ADD).hasShape(connection, 4)).isFalse();
+      assertThat(Schema.CURRENT.hasShape(connection, 4)).isTrue();
+      assertThat(then(ADD).hasShape(connection, 5)).isFalse();
     }
   }
 

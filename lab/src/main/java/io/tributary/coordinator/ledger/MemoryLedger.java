@@ -243,6 +243,41 @@ public final class MemoryLedger implements Ledger {
   }
 
   @Override
+  public synchronized void keepSubmitter(String runId, String name) {
+    OrderRules.live(job(runId), runId);
+    jobs.get(runId).submitter = name;
+  }
+
+  @Override
+  public synchronized Optional<String> submitter(String runId) {
+    return Optional.ofNullable(jobs.get(runId)).map(job -> job.submitter);
+  }
+
+  @Override
+  public synchronized void keepAnswers(String runId, List<AnswerRow> answers) {
+    OrderRules.live(job(runId), runId);
+    answers.forEach(answer -> jobs.get(runId).answers.put(answer.site(), answer));
+  }
+
+  @Override
+  public synchronized List<AnswerRow> answers(String runId) {
+    return Optional.ofNullable(jobs.get(runId))
+        .map(job -> List.copyOf(job.answers.values()))
+        .orElse(List.of());
+  }
+
+  @Override
+  public synchronized List<SiteName> contributors(String runId) {
+    return models(runId).stream()
+        .flatMap(model -> uploads(runId, model.round()).stream())
+        .filter(upload -> upload.state() == UploadRow.State.FOLDED)
+        .map(UploadRow::site)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  @Override
   public synchronized void keepMask(String runId, MaskRow row) {
     OrderRules.live(job(runId), runId);
     jobs.get(runId).masks.put(row.round() + " " + row.kind() + " " + row.name(), row);
@@ -282,6 +317,8 @@ public final class MemoryLedger implements Ledger {
     final List<ModelRow> models = new ArrayList<>();
     final List<SignedStatement> log = new ArrayList<>();
     private JobRow row;
+    private String submitter;
+    private final Map<SiteName, AnswerRow> answers = new TreeMap<>();
     private final Map<String, MaskRow> masks = new TreeMap<>();
     private final Map<Integer, TreeMap<Integer, AttemptRow>> attempts = new HashMap<>();
     private final Map<Integer, List<UploadRow>> uploads = new HashMap<>();

@@ -2,6 +2,7 @@ package io.tributary.lab.faults;
 
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
+import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.CommitResult;
 import io.tributary.coordinator.ledger.JobRow;
@@ -207,6 +208,31 @@ public final class LifeLedger implements Ledger {
   @Override
   public void addRecord(String runId, int round, int attempt, String json) {
     change("addRecord", () -> rows.addRecord(runId, round, attempt, json));
+  }
+
+  @Override
+  public void keepSubmitter(String runId, String name) {
+    change("keepSubmitter", () -> rows.keepSubmitter(runId, name));
+  }
+
+  @Override
+  public Optional<String> submitter(String runId) {
+    return read(() -> rows.submitter(runId));
+  }
+
+  @Override
+  public void keepAnswers(String runId, List<AnswerRow> answers) {
+    change("keepAnswers", () -> rows.keepAnswers(runId, answers));
+  }
+
+  @Override
+  public List<AnswerRow> answers(String runId) {
+    return read(() -> rows.answers(runId));
+  }
+
+  @Override
+  public List<SiteName> contributors(String runId) {
+    return read(() -> rows.contributors(runId));
   }
 
   @Override
