@@ -12,6 +12,7 @@ import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import io.tributary.coordinator.internal.scheduling.ClosedJobs;
+import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.scheduling.OwnerThread;
 import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.internal.scheduling.Sites;
@@ -27,9 +28,11 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -58,6 +61,7 @@ public final class CoordinatorCore {
   private final ConnectedSites connected;
   private final Sites sites;
   private final ServedJobs jobs;
+  private final Membership membership;
 
   /**
    * The world that a coordinator works in.
@@ -204,7 +208,9 @@ public final class CoordinatorCore {
     EjectedSites ejected = new EjectedSites(home);
     connected = new ConnectedSites(ejected);
     ClosedJobs closed = new ClosedJobs(ledger, limits, connected);
-    jobs = new ServedJobs(home, ledger, limits, pace, options, ports, connected, closed);
+    membership = new Membership(ledger, ejected);
+    jobs =
+        new ServedJobs(home, ledger, limits, pace, options, ports, connected, closed, membership);
     sites = new Sites(ports.owner(), ports.timer(), connected, jobs, closed, ejected, ledger);
   }
 
@@ -222,6 +228,26 @@ public final class CoordinatorCore {
   /** Goes on with every job that has not ended. */
   public void start() {
     ports.owner().execute(jobs::start);
+  }
+
+  /**
+   * Starts as a coordinator that serves: a job that lacks sites steps aside until they are back,
+   * and one that too many sites decline fails at once.
+   *
+   * @param enrolled gives the sites that may connect; none if they are not known
+   */
+  public void start(Supplier<Set<SiteName>> enrolled) {
+    start(Membership.Mode.SERVING, enrolled);
+  }
+
+  void start(Membership.Mode mode, Supplier<Set<SiteName>> enrolled) {
+    ports
+        .owner()
+        .execute(
+            () -> {
+              membership.deploy(mode, enrolled);
+              jobs.start();
+            });
   }
 
   /** Hears one admitted connection of a site; a new one for each connection. */

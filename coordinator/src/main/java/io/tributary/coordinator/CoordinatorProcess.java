@@ -3,6 +3,7 @@ package io.tributary.coordinator;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
+import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.job.JobSummary;
 import java.time.Clock;
 import java.util.Optional;
@@ -44,7 +45,12 @@ public final class CoordinatorProcess {
       Consumer<CoordinatorServer> started) {
     CountDownLatch ended = new CountDownLatch(1);
     CompletableFuture<Void> told = new CompletableFuture<>();
-    CoordinatorServer server = CoordinatorServer.start(config, options, clock);
+    CoordinatorServer server =
+        CoordinatorServer.start(
+            config,
+            options,
+            clock,
+            job.isPresent() ? Membership.Mode.ONE_JOB : Membership.Mode.SERVING);
     Thread onSignal =
         new Thread(
             () -> {

@@ -30,6 +30,7 @@ import io.tributary.coordinator.internal.admin.AdminServer;
 import io.tributary.coordinator.internal.admin.ServedFederation;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
+import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.scheduling.OwnerThread;
 import io.tributary.coordinator.internal.sites.CertificateDesk;
 import io.tributary.coordinator.job.JobSummary;
@@ -98,7 +99,8 @@ public final class CoordinatorServer implements AutoCloseable {
     public static final StartOptions DEFAULT = new StartOptions(false, CrashPoint.NONE);
   }
 
-  private CoordinatorServer(CoordinatorConfig config, StartOptions start, Clock clock)
+  private CoordinatorServer(
+      CoordinatorConfig config, StartOptions start, Clock clock, Membership.Mode mode)
       throws IOException {
     boolean started = false;
     try {
@@ -199,7 +201,7 @@ public final class CoordinatorServer implements AutoCloseable {
       wire.serve(api::remote);
       desk.watch(wire, core.sites()::revoked);
       home.publishEndpoint(wire.port(), admin.port());
-      core.start();
+      core.start(mode, desk::enrolled);
       serving = true;
       started = true;
     } finally {
@@ -245,8 +247,13 @@ public final class CoordinatorServer implements AutoCloseable {
    */
   public static CoordinatorServer start(
       CoordinatorConfig config, StartOptions options, Clock clock) {
+    return start(config, options, clock, Membership.Mode.SERVING);
+  }
+
+  static CoordinatorServer start(
+      CoordinatorConfig config, StartOptions options, Clock clock, Membership.Mode mode) {
     try {
-      return new CoordinatorServer(config, options, clock);
+      return new CoordinatorServer(config, options, clock, mode);
     } catch (IOException e) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,

@@ -33,6 +33,11 @@ public interface Jobs extends JobDesk {
   @Override
   CompletableFuture<JobView> submit(JobSpec job);
 
+  /** The same in somebody's name, which the job's view and the sites' stewards then see. */
+  default CompletableFuture<JobView> submit(JobSpec job, String submitter) {
+    return submit(job);
+  }
+
   /**
    * Submits a job, or goes on with it if this very job was submitted before and has not ended. One
    * that is paused stays so.
@@ -66,7 +71,10 @@ public interface Jobs extends JobDesk {
   @Override
   CompletableFuture<JobView> pause(String name);
 
-  /** Lets a paused job go on when a slot is free. */
+  /**
+   * Lets a job go on that is paused, or has failed for lack of sites. A running job asks its sites
+   * again.
+   */
   @Override
   CompletableFuture<JobView> resume(String name);
 

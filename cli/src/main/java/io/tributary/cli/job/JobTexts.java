@@ -1,6 +1,7 @@
 package io.tributary.cli.job;
 
 import io.tributary.cli.progress.JobLine;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.wire.SiteCheck;
@@ -49,11 +50,27 @@ final class JobTexts {
   /** One job in full. */
   static void details(PrintWriter out, JobDetails details, Objective objective) {
     JobView job = details.job();
-    out.printf(Locale.ROOT, "run %s, submitted %s%n", job.runId(), job.submittedAt());
+    out.printf(
+        Locale.ROOT,
+        "run %s, submitted %s%s%n",
+        job.runId(),
+        job.submittedAt(),
+        job.submittedBy() == null ? "" : " by " + job.submittedBy());
     if (job.modelDigest() != null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
     status(out, details.status(), objective, job.modelDigest());
+    missing(out, job);
+  }
+
+  /** The job's sites that take no part, or took none. */
+  static void missing(PrintWriter out, JobView job) {
+    if (job.missingSites() != null) {
+      out.printf(
+          "%n%s%n",
+          job.state().equals("completed") ? "Sites that took no part:" : "Missing sites:");
+      job.missingSites().forEach((site, why) -> out.printf("  %s: %s%n", site, OneLine.of(why)));
+    }
   }
 
   /** The sites that an attempt lost, with their reasons. */

@@ -112,7 +112,14 @@ public final class JobLine {
                 ? "first model"
                 : "round " + status.round() + " of " + status.rounds();
     if (status.waiting() != null) {
-      return where + " " + waits(status.waiting());
+      return where
+          + " "
+          + (status.reason() != null && status.reason().startsWith("waits for")
+              ? status.reason()
+                  + "; gives up in "
+                  + TimeLeft.duration(
+                      TimeUnit.MILLISECONDS.toSeconds(status.waiting().millisLeft()))
+              : waits(status.waiting()));
     }
     List<String> atWork = atWork(status);
     if (atWork.isEmpty() && status.reason() != null) {

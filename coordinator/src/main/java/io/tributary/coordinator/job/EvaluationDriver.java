@@ -142,6 +142,9 @@ final class EvaluationDriver extends Phase {
       return; // nothing reaches an ended phase but work that was under way when it was abandoned
     }
     Step<EvaluationState, RoundEffect.OfTask> step = machine.step(state, event);
+    if (state.getClass() != step.state().getClass()) {
+      context.gateway().needChanged();
+    }
     state = step.state();
     step.effects().forEach(this::perform);
     if (state instanceof EvaluationState.Finished finished && !ended) {

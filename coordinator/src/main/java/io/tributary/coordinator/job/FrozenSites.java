@@ -2,9 +2,11 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.SiteState;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,9 +51,17 @@ final class FrozenSites {
   /** Whether a site is asked in round 0. */
   boolean isAsked(SiteName site) {
     return !refusals.containsKey(site.value())
-        && (job.analysis() == null
-            || job.analysis().sites() == null
-            || job.analysis().sites().contains(site.value()));
+        && (job.namedSites().isEmpty() || job.namedSites().contains(site.value()));
+  }
+
+  /** Returns the sites that have refused in round 0, with their reasons. */
+  Map<SiteName, Attendance.Standing> refusing() {
+    Map<SiteName, Attendance.Standing> declined = new HashMap<>();
+    refusals.forEach(
+        (site, why) ->
+            declined.put(
+                new SiteName(site), new Attendance.Standing(Attendance.Kind.DECLINED, why)));
+    return declined;
   }
 
   /** Notes who has refused in round 0, and is not asked again. Returns whether anybody has. */

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.wire.WireLimits;
@@ -36,6 +37,13 @@ record JobContext(
     ProgressWatch progress,
     Optional<JobMasks> masks,
     boolean takesTickets) {
+
+  private static final int DEFAULT_ATTEMPTS = RoundRules.builder().cohort(1).build().maxAttempts();
+
+  /** Whether a lost site never uses up the last attempt. A job's own bound holds regardless. */
+  boolean outlastsLostSites() {
+    return gateway.waitsForSites() && spec().round().maxAttempts() == DEFAULT_ATTEMPTS;
+  }
 
   JobSpec spec() {
     return job.spec();

@@ -5,6 +5,7 @@ import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.runtime.ResidentMemory;
@@ -35,6 +36,7 @@ import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import java.time.Clock;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -100,9 +102,9 @@ public final class JobRunner {
 
   private final SortedMap<SiteName, String> absent = new TreeMap<>(); // by their own word, and why
   private int mostAbsent;
-  private boolean parked;
+  private boolean forgetsRefusals;
+
   private TestData test; // null but in a simulation
-  private RoundPlan lastPlan; // null before the first round
 
   // ---- what people are told ----
   private String state = "starting";
@@ -224,11 +226,14 @@ public final class JobRunner {
    */
   public void absent(SiteName site, String why) {
     absent.compute(site, (any, before) -> why);
-    if (absent.size() > mostAbsent) {
-      mostAbsent = absent.size();
-      if (round == 0
-          && !isHalted()
-          && open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering) {
+    startWithout(absent.size());
+  }
+
+  /** Lets the first evaluation begin without so many sites of the cohort, if the quorum allows. */
+  public void startWithout(int sites) {
+    if (sites > mostAbsent) {
+      mostAbsent = sites;
+      if (isGatheringCohort()) {
         open.get().abandon();
         open = Optional.empty();
         evaluateInitial(head.orElseThrow());
@@ -236,30 +241,77 @@ public final class JobRunner {
     }
   }
 
-  /** Whether no further round can be played with these sites alone. */
-  public boolean needsMoreThan(Set<SiteName> sites) {
-    if (round > 0 && head.orElseThrow().round() >= context.spec().rounds()) {
-      return false;
-    }
-    return sites.stream()
-                .filter(round == 0 ? history.frozen()::isAsked : history.frozen()::admits)
-                .count()
-            < context.spec().round().quorum()
-        || (lastPlan != null
-            ? lastPlan.lackingMembers(sites) > 0
-            : context.masks().isPresent() && !sites.containsAll(JobMasks.named(context.spec())));
+  /** Whether the job waits for its whole cohort before the first evaluation. */
+  public boolean isGatheringCohort() {
+    return round == 0
+        && !isHalted()
+        && open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering;
   }
 
-  /** Says whether the job's clock stands still for absent sites. */
-  public void parked(boolean waits) {
-    parked = waits;
+  /** Returns the sites that the open round needs, or else the next one. */
+  public SiteNeed need() {
+    if (isHalted() || (open.isEmpty() && cancelGathering == null)) {
+      return SiteNeed.NONE;
+    }
+    if (roundDriver().isPresent()) {
+      return roundDriver().get().need();
+    }
+    if (round > 0 && (round >= context.spec().rounds() || history.best().whyEnough() != null)) {
+      return SiteNeed.NONE;
+    }
+    Set<SiteName> members =
+        round == 0 && context.masks().isPresent()
+            ? Set.copyOf(JobMasks.named(context.spec()))
+            : Set.of();
+    return new SiteNeed(
+        context.spec().round().quorum(),
+        site -> true,
+        history.frozen().refusing(),
+        members,
+        members.size());
+  }
+
+  /** Whether nothing but another site can move the job: no task is open, and no attempt is due. */
+  public boolean onlyWaits() {
+    return open.map(Phase::state)
+        .map(
+            now ->
+                now instanceof RoundState.Waiting
+                    || now instanceof RoundState.Opening
+                    || now instanceof EvaluationState.Gathering)
+        .orElse(cancelGathering != null);
+  }
+
+  /** A site has declined the whole job; its open task ends at once. */
+  public void declined(SiteName site, String why) {
+    connected.remove(site); // or a phase that begins within this step would draw it
+    open.ifPresent(phase -> phase.declined(site, why));
+  }
+
+  /** Lets a round that waits for sites ask one again whose task has failed. */
+  public void askAgain(SiteName site) {
+    if (connected.contains(site) && onlyWaits()) {
+      roundDriver().ifPresent(driver -> driver.connected(site));
+    }
+  }
+
+  /** Whether a site was offered this task, and has not answered yet. */
+  public boolean awaitsAnswer(SiteName site, TaskId task) {
+    return open.filter(phase -> phase.owns(task) && phase.isOpen(site, task))
+        .filter(phase -> phase.state().tasks().get(site).state() instanceof SiteState.Offered)
+        .isPresent();
+  }
+
+  /** Makes the open round forget who has refused in it; before {@link #start}. */
+  public void forgetRefusals() {
+    forgetsRefusals = true;
   }
 
   /** Who is absent, and why, for people. */
   public Optional<String> absence() {
     return absent.isEmpty() || done.isDone()
         ? Optional.empty()
-        : Optional.of(OneLine.of((parked ? "waits for " : "goes on without ") + absentSites()));
+        : Optional.of(OneLine.of("goes on without " + absentSites()));
   }
 
   private String absentSites() {
@@ -524,12 +576,18 @@ public final class JobRunner {
     }
     List<UploadRow> uploads = context.ledger().uploads(context.runId(), next);
     Recovered known = AttemptRows.recovered(row, uploads);
-    train(base, Optional.of(context.spec().analysis() == null ? known : known.withoutRefusals()));
+    train(
+        base,
+        Optional.of(
+            context.spec().analysis() == null && !forgetsRefusals
+                ? known
+                : known.withoutRefusals()));
   }
 
   private void evaluateInitial(ModelReference initial) {
     RoundRules rules = context.spec().round();
     if (!missingMembers().isEmpty()) {
+      context.gateway().needChanged();
       isAnswering = true;
       LOG.info(
           "job={} waits up to {} ms for its members {}",
@@ -564,6 +622,10 @@ public final class JobRunner {
             Optional.empty()),
         initial,
         finished -> {
+          if (hasLostNeededSite(finished)) {
+            evaluateInitial(initial);
+            return;
+          }
           if (context.spec().analysis() != null) {
             freezeSites(initial, history.heldOut(finished));
             return;
@@ -584,6 +646,27 @@ public final class JobRunner {
             nextRound();
           }
         });
+  }
+
+  /**
+   * Whether round 0 must be repeated for a lost site. It gives statistics their result, an analysis
+   * its sites, and secure aggregation its keys.
+   */
+  private boolean hasLostNeededSite(EvaluationState.Finished evaluation) {
+    JobSpec job = context.spec();
+    if (isHalted()
+        || !context.outlastsLostSites()
+        || (job.rounds() > 0 && job.analysis() == null && !job.masksUpdates())) {
+      return false;
+    }
+    List<SiteName> lost =
+        evaluation.tasks().entrySet().stream()
+            .filter(task -> task.getValue().state() instanceof SiteState.Dropped)
+            .map(Map.Entry::getKey)
+            .toList();
+    return !lost.isEmpty()
+        && (evaluation.tasks().size() - lost.size() < job.round().quorum()
+            || (job.masksUpdates() && !Collections.disjoint(lost, JobMasks.named(job))));
   }
 
   /**
@@ -631,6 +714,7 @@ public final class JobRunner {
   }
 
   private void closePhase() {
+    context.gateway().needChanged();
     open = Optional.empty();
     context.activity().stopAll(context.now());
   }
@@ -723,7 +807,7 @@ public final class JobRunner {
                     .map(AttemptRows::late)
                     .orElse(Set.of())
                 : Set.of());
-    lastPlan = plan;
+
     open(new RoundDriver(context, messages, plan, base, recovered, history, this::roundEnded));
   }
 
@@ -912,6 +996,7 @@ public final class JobRunner {
   /** This runner's part is over. */
   private void leave(String outcome, String why) {
     state = outcome;
+    context.gateway().needChanged();
     reason = why == null || why.isEmpty() ? null : why;
     open = Optional.empty();
     LOG.info("job={} {}{}", context.runId(), outcome, why == null ? "" : ": " + why);
@@ -956,7 +1041,7 @@ public final class JobRunner {
 
   /** The job as it stands now. */
   public JobStatus status() {
-    boolean gathering = cancelGathering != null && !isHalted() && !parked;
+    boolean gathering = cancelGathering != null && !isHalted();
     return new JobStatus(
         context.job().name(),
         state,
@@ -977,7 +1062,7 @@ public final class JobRunner {
                 connected.size() + missingMembers().size(),
                 Math.max(
                     0, startedMillis + context.spec().round().startWaitMillis() - context.now()))
-            : open.flatMap(Phase::waiting).filter(any -> !parked).orElse(null),
+            : open.flatMap(Phase::waiting).orElse(null),
         head.map(ModelReference::digest).orElse(null),
         bounded.among(sites()),
         history.recent(),

@@ -157,6 +157,7 @@ final class Opening {
     if (!answer.getRefusal().isEmpty()) {
       refused(site, OneLine.of(answer.getRefusal()));
       if (answer.getForGood()) {
+        context.gateway().needChanged();
         awaited.remove(site);
       }
     } else if (!answer.getSetDigest().equals(setDigest)) {
@@ -175,6 +176,7 @@ final class Opening {
       awaited.remove(site);
       refusals.remove(site);
       answered.add(site);
+      context.gateway().needChanged();
       Optional<MaskedSum.Opened> opened =
           sum.answered(members.names().indexOf(site) + 1, answer.getPads());
       if (opened.isPresent()) {
@@ -252,6 +254,16 @@ final class Opening {
             task.runId(),
             new MaskRow(task.round(), MaskRow.Kind.OPENED, String.join(" ", by), opened.key()));
     context.crash().reached(CrashMoment.KEY_OPENED);
+  }
+
+  /** Returns the members whose answers could still open the sum. */
+  SiteNeed need() {
+    return new SiteNeed(
+        0,
+        site -> true,
+        Map.of(),
+        Set.copyOf(awaited),
+        Math.max(1, members.threshold() - answered.size()));
   }
 
   /** Why the sum is not open, for people. */

@@ -11,6 +11,7 @@ import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.coordinator.round.EvaluationEvent;
 import io.tributary.coordinator.round.PhaseState;
 import io.tributary.coordinator.round.RoundEvent;
+import io.tributary.coordinator.round.SiteTask;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -40,6 +41,16 @@ abstract class Phase {
 
   /** A site may take no part any more: its open task ends, unless its update is being committed. */
   abstract void ejected(SiteName site);
+
+  /** A site has declined the whole job, and with it its open task. */
+  void declined(SiteName site, String reason) {
+    SiteTask task = state().tasks().get(site);
+    if (task != null && task.state().isWorking()) {
+      context.activity().stopped(site, context.now());
+      context.progress().forget(site);
+      happened(new RoundEvent.TaskRefused(context.now(), site, task.attempt(), reason));
+    }
+  }
 
   /** Whether a task belongs to this phase, in any attempt. */
   abstract boolean owns(TaskId task);

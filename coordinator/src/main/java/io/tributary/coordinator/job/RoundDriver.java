@@ -25,6 +25,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.MaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.EvaluationEvent;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.RoundEffect;
@@ -35,6 +36,7 @@ import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.RoundState.Collecting;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
+import io.tributary.coordinator.round.SiteTasks;
 import io.tributary.coordinator.round.Step;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -122,7 +124,7 @@ final class RoundDriver extends Phase {
       Consumer<Ending> then) {
     super(context, messages, model);
     this.plan = plan;
-    this.machine = new RoundMachine(plan);
+    this.machine = new RoundMachine(plan, context.outlastsLostSites());
     this.recovered = recovered;
     this.ledger = context.ledger();
     this.pending = context.pending();
@@ -184,6 +186,41 @@ final class RoundDriver extends Phase {
     if (!detached && task != null && !committing.contains(site)) {
       handle(new RoundEvent.Ejected(context.now(), site, task.attempt()));
     }
+  }
+
+  @Override
+  void declined(SiteName site, String reason) {
+    if (!committing.contains(site)) {
+      super.declined(site, reason);
+    }
+  }
+
+  /** Returns the sites that this round still needs. */
+  SiteNeed need() {
+    if (state instanceof RoundState.Opening || state instanceof RoundState.Aggregating) {
+      return opening.map(Opening::need).orElse(SiteNeed.NONE);
+    }
+    Map<SiteName, Attendance.Standing> settled = new HashMap<>();
+    state.tasks().durable().forEach(site -> settled.put(site, Attendance.Standing.READY));
+    if (state instanceof RoundState.Waiting) {
+      state
+          .roster()
+          .excluded()
+          .forEach(
+              (site, task) ->
+                  settled.put(
+                      site,
+                      new Attendance.Standing(
+                          task.isDeclined() ? Attendance.Kind.FAILING : Attendance.Kind.DECLINED,
+                          task.state().reason())));
+    }
+    Optional<RoundPlan.Masks> masks = plan.masks();
+    return new SiteNeed(
+        plan.quorum(),
+        this::admits,
+        settled,
+        masks.isPresent() ? masks.get().members() : Set.of(),
+        masks.map(RoundPlan.Masks::threshold).orElse(0));
   }
 
   @Override
@@ -305,6 +342,7 @@ final class RoundDriver extends Phase {
     RoundState before = state;
     state = step.state();
     if (before.getClass() != state.getClass()) {
+      context.gateway().needChanged();
       cancelTick.run();
       opening = Optional.empty();
       if (before instanceof Collecting) {
@@ -336,7 +374,17 @@ final class RoundDriver extends Phase {
   private Ending givenUp(RoundState before, RoundState.Aborted aborted) {
     return context.spec().analysis() != null && before instanceof RoundState.Waiting
         ? new SetAside(history.frozen().pauseFor(plan.round(), aborted.roster()))
-        : new Failed(aborted.reason());
+        : new Failed(
+            aborted.reason() + (context.gateway().waitsForSites() ? missing(aborted.tasks()) : ""));
+  }
+
+  private static String missing(SiteTasks tasks) {
+    List<String> names =
+        tasks.entrySet().stream()
+            .filter(task -> task.getValue().receipt().isEmpty())
+            .map(task -> task.getKey().value())
+            .toList();
+    return names.isEmpty() ? "" : OneLine.of("; no update came from " + String.join(", ", names));
   }
 
   private void perform(RoundEffect effect) {
@@ -389,7 +437,7 @@ final class RoundDriver extends Phase {
             attempt.attempt(),
             attempt.reason());
         history.aborted(plan.round(), model.digest(), attempt);
-        if (pausing == null) {
+        if (pausing == null && !machine.excuses(attempt.attempt(), attempt.tasks())) {
           pausing =
               history.frozen().pauseAfter(plan.round(), ++abortedAttempts, attempt).orElse(null);
         }
@@ -573,6 +621,7 @@ final class RoundDriver extends Phase {
     } else {
       opening = Optional.of(new Opening(context, task(attempt), round, updates, sum, nonces));
       opening.get().remind();
+      context.gateway().needChanged();
       context.crash().reached(CrashMoment.MEMBERS_ASKED);
     }
   }

@@ -38,6 +38,14 @@ public interface SiteGateway {
     return 0;
   }
 
+  /** The job has moved on, and may need other sites now. */
+  default void needChanged() {}
+
+  /** Whether the job's clock is stopped while it lacks sites, so that it can wait for them. */
+  default boolean waitsForSites() {
+    return false;
+  }
+
   /** Bytes received from all sites so far. */
   long bytesUp();
 

@@ -73,11 +73,21 @@ public final class RoundMachine {
   private static final SiteState REPLACED =
       new SiteState.Late("another site was asked in its place while it was ejected");
 
+  /** Ends a round that makes site after site crash. */
+  private static final int MAX_ATTEMPTS_WITH_LOST_SITES = 100;
+
   private final RoundPlan plan;
+  private final boolean outlastsLostSites;
 
   /** Makes the machine of one round. */
   public RoundMachine(RoundPlan plan) {
+    this(plan, false);
+  }
+
+  /** The same; if it outlasts lost sites, an attempt that has lost one is not the last. */
+  public RoundMachine(RoundPlan plan, boolean outlastsLostSites) {
     this.plan = plan;
+    this.outlastsLostSites = outlastsLostSites;
   }
 
   /** The state before the first event. */
@@ -388,9 +398,28 @@ public final class RoundMachine {
     closing += " with " + durable + (durable == 1 ? " update" : " updates");
     if (durable < plan.quorum()) {
       String reason = closing + " of a quorum of " + plan.quorum();
-      return abort(next, now, reason, roster.attempt() >= plan.maxAttempts(), tasks, effects);
+      return abort(next, now, reason, isLast(roster, tasks), tasks, effects);
     }
     return close(next, now, closing, tasks, effects);
+  }
+
+  /** An attempt in which a site declined does not count, unless that site was asked again. */
+  private boolean isLast(Roster roster, SiteTasks tasks) {
+    long declined =
+        roster.known(tasks).values().stream()
+            .filter(SiteTask::isDeclined)
+            .map(SiteTask::attempt)
+            .distinct()
+            .count();
+    return roster.attempt() - declined >= plan.maxAttempts() && !excuses(roster.attempt(), tasks);
+  }
+
+  /** Whether an attempt without a quorum is repeated in any case, because it has lost a site. */
+  public boolean excuses(int attempt, SiteTasks tasks) {
+    return outlastsLostSites
+        && attempt < MAX_ATTEMPTS_WITH_LOST_SITES
+        && tasks.values().stream()
+            .anyMatch(task -> task.isAway() || task.state() instanceof SiteState.Dropped);
   }
 
   private RoundState open(

@@ -119,8 +119,15 @@ public record SiteTask(
     return state instanceof SiteState.Refused refused && refused.isEjected();
   }
 
+  /** Whether the site itself has turned the task down. */
+  public boolean isDeclined() {
+    return state instanceof SiteState.Refused refused
+        && !refused.isEjected()
+        && !refused.failedCheck();
+  }
+
   /** Whether the site is not asked again in the round. */
-  boolean isExcluding() {
+  public boolean isExcluding() {
     return state instanceof SiteState.Refused && !isEjected();
   }
 }

@@ -139,7 +139,7 @@ public final class SiteTasks extends AbstractMap<SiteName, SiteTask> {
   }
 
   /** How many sites something is expected from, also while they are away. */
-  int working() {
+  public int working() {
     return counts.working();
   }
 

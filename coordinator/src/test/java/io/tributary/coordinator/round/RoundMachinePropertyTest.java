@@ -129,7 +129,18 @@ class RoundMachinePropertyTest {
     }
     if (play.state instanceof Aborted aborted) {
       assertThat(aborted.reason()).isNotBlank();
-      assertThat(aborted.attempt()).isLessThanOrEqualTo(plan.maxAttempts());
+      // Each site's decline is free once.
+      assertThat(aborted.attempt())
+          .isLessThanOrEqualTo(
+              plan.maxAttempts()
+                  + (int)
+                      play.allEffects.stream()
+                          .filter(RoundEffect.RefuseTask.class::isInstance)
+                          .map(RoundEffect.RefuseTask.class::cast)
+                          .filter(refusal -> refusal.reason().startsWith("declined"))
+                          .map(RoundEffect.RefuseTask::site)
+                          .distinct()
+                          .count());
     }
   }
 

@@ -146,7 +146,11 @@ final class AdminApi {
 
   /** A reason may name other sites. */
   private static JobView forSteward(JobView job) {
-    return Kinds.with(Kinds.with(job, "reason", null), "model-directory", null);
+    JobView shown = job;
+    for (String key : List.of("reason", "model-directory", "sites", "missing-sites")) {
+      shown = Kinds.with(shown, key, null);
+    }
+    return shown;
   }
 
   private Answer spec(Route.Call call, Function<JobSpec, ?> form) {
@@ -169,7 +173,7 @@ final class AdminApi {
   }
 
   private JobViews views() {
-    return new JobViews(books.ledger(), books.home(), row -> JobViews.label(row.state()));
+    return new JobViews(books.ledger(), books.home(), row -> JobViews.label(row.shownState()));
   }
 
   private Answer rounds(String job, long first) {
@@ -248,7 +252,7 @@ final class AdminApi {
 
   private Answer submit(Visitor asker, JobSpec job) {
     return done(
-            jobs.submit(job)
+            jobs.submit(job, asker.who())
                 .thenApply(
                     view -> {
                       books

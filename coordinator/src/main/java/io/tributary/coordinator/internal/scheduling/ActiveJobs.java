@@ -3,7 +3,6 @@ package io.tributary.coordinator.internal.scheduling;
 import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.job.RoundRules;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
@@ -15,7 +14,7 @@ import io.tributary.common.wire.v1.Consent;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.RefusalCode;
-import io.tributary.common.wire.v1.Verdict;
+import io.tributary.common.wire.v1.TaskAnswer;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
@@ -27,21 +26,19 @@ import io.tributary.coordinator.job.ModelReference;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.job.SiteGateway;
+import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
-import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.store.SpoolUploadStore;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,11 +57,11 @@ final class ActiveJobs {
   /** How long a job may have the turn, and see every site, without beginning anything. */
   static final long TURN_MILLIS = 2_000;
 
-  /** Longest wait of a job for stewards and quiet hours; then its own deadlines run again. */
-  private static final long MAX_PARKED_MILLIS = RoundRules.MAX_WAIT_MILLIS;
+  /** How long a job's start waits for the answers of connected sites. */
+  static final long ANSWER_MILLIS = 30_000;
 
-  /** How often one site may call the operator about one job. */
-  private static final int MAX_EVENTS = 32;
+  /** Most jobs that are taken up at once, waiting ones included. A site follows at most 64. */
+  static final int MAX_JOBS = 48;
 
   /**
    * One job, with all that belongs to it alone. To its runner it is the sites: an offer leases the
@@ -77,12 +74,14 @@ final class ActiveJobs {
     private final JobTimer timer = new JobTimer(ports.timer());
     private final JobRunner runner;
     private final SortedSet<SiteName> participants = new TreeSet<>();
-    private final Set<SiteName> unable = new HashSet<>(); // the log has said so
-    private final Map<SiteName, Verdict> absent = new HashMap<>(); // kept while a site is away
-    private boolean parked; // too few sites agree: it holds no slot, and its clock stands still
-    private boolean waitedTooLong;
-    private final Map<SiteName, Integer> events = new HashMap<>();
-    private Runnable cancelPatience = () -> {};
+    private final JobAnswers answers;
+    private final SiteWait wait;
+    private final String submitter;
+    private final Countdown answering = new Countdown(ports.timer(), this::lookAgain);
+    private boolean starting; // its runner starts when the sites have answered
+    private boolean watched = membership.isDeployed(); // in a simulation, once a site has objected
+    private boolean changed = true;
+    private boolean parked; // it lacks sites, or an older job has taken its slot back
 
     private Job(JobRow row, JobStores.Stores stores, Consumer<RoundRecord> journal) {
       this.row = row;
@@ -107,6 +106,72 @@ final class ActiveJobs {
                   .map(verifier -> new JobMasks(row, ledger, verifier, ports.disk())),
               ports.remote().isPresent());
       ports.test().ifPresent(runner::judgeOn);
+      this.answers = new JobAnswers(row, ledger, membership);
+      this.wait =
+          new SiteWait(row, runner, answers, membership, ports.timer(), audit, this::lookAgain);
+      this.submitter = ledger.submitter(row.runId()).orElse("");
+    }
+
+    /**
+     * Starts once the connected sites have answered, so that the fastest do not decide the draw.
+     */
+    void start() {
+      starting = true;
+      lookAgain();
+    }
+
+    private void lookAgain() {
+      changed = true;
+      settle();
+    }
+
+    private void look() {
+      if (!changed) {
+        return;
+      }
+      changed = false;
+      answering.runWhile(starting && answers.awaitsAny(), ANSWER_MILLIS);
+      if (starting && (answering.isOver() || !answers.awaitsAny())) {
+        starting = false;
+        answering.reset();
+        if (!runner.done().isDone()) {
+          runner.start();
+        }
+      }
+      if (watched) {
+        wait.look();
+      }
+    }
+
+    @Override
+    public void needChanged() {
+      if (watched) {
+        changed = true;
+        leasesChanged();
+      }
+    }
+
+    @Override
+    public boolean waitsForSites() {
+      return membership.isDeployed();
+    }
+
+    boolean isDeclinedBy(SiteName site) {
+      return answers.of(site).kind() == AnswerRow.Kind.DECLINED;
+    }
+
+    SiteWait siteWait() {
+      return wait;
+    }
+
+    /** Why it does not advance, if it waits for sites or for its slot. */
+    Optional<String> cause() {
+      return wait.cause()
+          .or(
+              () ->
+                  parked
+                      ? Optional.of("waits for an older job, whose sites are back")
+                      : Optional.empty());
     }
 
     /** As it was when it was taken up. */
@@ -120,11 +185,6 @@ final class ActiveJobs {
 
     boolean isParked() {
       return parked;
-    }
-
-    /** Whether no site keeps away from it, or is unable to do it. */
-    boolean seesAllSites() {
-      return absent.isEmpty() && unable.isEmpty();
     }
 
     /** Plays it. */
@@ -197,7 +257,10 @@ final class ActiveJobs {
     public void broadcast(Envelope message) {
       SortedSet<SiteName> told = new TreeSet<>(participants);
       for (SiteName site : sites.names()) {
-        if (leases.mayUse(row.runId(), site)) {
+        if (leases.mayUse(row.runId(), site)
+            || (message.hasFarewell()
+                && answers.of(site).kind() != AnswerRow.Kind.NONE
+                && lacking(site, this).isEmpty())) {
           told.add(site);
         }
       }
@@ -233,6 +296,10 @@ final class ActiveJobs {
   private final BaseSender bases;
   private final Supplier<Audit> audit;
   private final Runnable slotFreed;
+  private final Membership membership;
+  private final int slots;
+  private int vacated; // slots that jobs have left for lack of sites
+
   private final ClientScheduler leases = new ClientScheduler();
   private final Map<String, Job> byId = new LinkedHashMap<>();
   private final Map<String, SpoolUploadStore> spools = new ConcurrentHashMap<>();
@@ -249,7 +316,11 @@ final class ActiveJobs {
       ClosedJobs closed,
       BaseSender bases,
       Supplier<Audit> audit,
-      Runnable slotFreed) {
+      Runnable slotFreed,
+      Membership membership,
+      int slots) {
+    this.membership = membership;
+    this.slots = slots;
     this.ledger = ledger;
     this.limits = limits;
     this.pace = pace;
@@ -266,6 +337,7 @@ final class ActiveJobs {
    * own.
    */
   Job add(JobRow row, JobStores.Stores stores, Consumer<RoundRecord> journal) {
+    membership.refresh();
     Job job = new Job(row, stores, journal);
     byId.put(job.runId(), job);
     spools.put(job.runId(), job.uploads());
@@ -295,7 +367,8 @@ final class ActiveJobs {
   /** A job is not worked on any more. */
   void remove(Job job) {
     byId.remove(job.runId());
-    job.cancelPatience.run();
+    job.wait.close();
+    job.answering.reset();
     spools.remove(job.runId());
     leases.leave(job.runId());
     settle();
@@ -311,13 +384,20 @@ final class ActiveJobs {
     return List.copyOf(byId.values());
   }
 
+  Membership membership() {
+    return membership;
+  }
+
   int count() {
     return byId.size();
   }
 
-  /** A parked job holds no slot. */
+  /** A job that lacks sites holds no slot, unless no site is there for another job either. */
   int slotsTaken() {
-    return count() - leases.parkedJobs();
+    return (int)
+        byId.values().stream()
+            .filter(job -> !job.wait.stepsAside() || !membership.isAnyConnected())
+            .count();
   }
 
   /** Where a job's chunks go; may be asked on any thread. */
@@ -327,6 +407,8 @@ final class ActiveJobs {
 
   /** A site is there, or there again. */
   void connected(SiteName site) {
+    membership.connected(site);
+    byId.values().forEach(job -> job.changed = true);
     leases.connected(site);
     settle();
     all().forEach(job -> job.runner().memberConnected(site));
@@ -334,6 +416,8 @@ final class ActiveJobs {
 
   /** A site is gone. */
   void disconnected(SiteName site) {
+    membership.disconnected(site);
+    byId.values().forEach(job -> job.changed = true);
     leases.disconnected(site);
     settle();
   }
@@ -369,7 +453,8 @@ final class ActiveJobs {
 
   /** Tells every job what has changed for it. Never called from within a job's step. */
   void settle() {
-    byId.values().forEach(this::park);
+    all().forEach(Job::look);
+    shareSlots();
     List<ClientScheduler.Change> changes = leases.settle();
     while (!changes.isEmpty()) { // ends: only an offer moves the turn, and there are so many sites
       changes.forEach(this::tell);
@@ -379,7 +464,10 @@ final class ActiveJobs {
         .forEach(
             job ->
                 job.timer.standStill(
-                    (job.parked || leases.isHeldUp(job.runId())) && !job.runner.isOpening()));
+                    job.wait.stopsClock()
+                        || (leases.isHeldUp(job.runId())
+                            && !job.runner.isOpening()
+                            && !(job.wait.stepsAside() && !job.runner.onlyWaits()))));
     watchTurn();
   }
 
@@ -392,28 +480,32 @@ final class ActiveJobs {
     all().forEach(job -> announce(job.row, site));
   }
 
+  /** Tells a site a job's state, and asks it for its answer if the job runs. */
   void announce(JobRow row, SiteName site) {
+    List<String> named = row.spec().namedSites();
+    Optional<Job> job = find(row.runId()).filter(found -> !found.runner.done().isDone());
+    if (!named.isEmpty() && !named.contains(site.value())) {
+      job.ifPresent(any -> leases.withhold(row.runId(), site, true));
+      return;
+    }
     List<String> can = capabilities.getOrDefault(site, List.of());
     Optional<String> lacking =
-        sites.names().contains(site) ? version(site).objection(row.spec()) : Optional.empty();
+        sites.addressOf(site).isPresent() ? version(site).objection(row.spec()) : Optional.empty();
     boolean asks =
-        row.state() == JobState.RUNNING
+        job.isPresent()
             && lacking.isEmpty()
             && (can.contains(Caller.CONSENT) || can.contains(Caller.ANSWERS));
-    find(row.runId())
-        .ifPresent(
-            job -> {
-              leases.withhold(row.runId(), site, asks);
-              if (!asks && job.absent.remove(site) != null) {
-                job.runner.absent(site, null);
-              }
-              if (lacking.isEmpty() && job.unable.remove(site)) {
-                job.runner.absent(site, null);
-              } else if (lacking.isPresent() && job.unable.add(site)) {
-                LOG.warn("job={} site={} is not asked: {}", row.name(), site, lacking.get());
-                job.runner.absent(site, lacking.get());
-              }
-            });
+    if (asks) {
+      job.get().answers.ask(site);
+      job.get().changed = true;
+      leases.withhold(row.runId(), site, true);
+    } else if (job.isPresent() && lacking.isPresent()) {
+      LOG.warn("job={} site={} is not asked: {}", row.name(), site, lacking.get());
+      take(job.get(), new AnswerRow(site, AnswerRow.Kind.DECLINED, lacking.get()));
+    } else if (job.isPresent()) { // an older site answers by what it does with its next task
+      AnswerRow before = job.get().answers.of(site);
+      take(job.get(), before.kind() == AnswerRow.Kind.ACCEPTED ? before : AnswerRow.none(site));
+    }
     if (asks || can.contains(Caller.JOB_NEWS)) {
       ByteString json = version(site).spelling(row);
       boolean unusedSent =
@@ -423,61 +515,119 @@ final class ActiveJobs {
                   .setJobNews(
                       JobNews.newBuilder()
                           .setRunId(row.runId())
-                          .setState(JobViews.label(row.state()))
+                          .setState(JobViews.label(row.shownState()))
+                          .setSubmittedBy(asks ? job.get().submitter : "")
                           .setJobDigest(Digest.sha256(json.toByteArray()).toProto())
                           .setJobJson(asks ? json : ByteString.EMPTY))
                   .build());
     }
   }
 
+  /** Asks those connected sites again that a running job cannot use. */
+  void askAgain(JobRow row) {
+    find(row.runId())
+        .ifPresent(
+            job ->
+                job.wait.missing().keySet().stream()
+                    .map(SiteName::new)
+                    .filter(membership::isConnected)
+                    .forEach(site -> announce(row, site)));
+    settle();
+  }
+
   /** A site says whether it takes a job's tasks. If not, the job sees it as away. */
   void answered(SiteName site, Consent answer) {
     Job job = byId.get(answer.getRunId());
-    if (job == null) {
+    if (job == null || !job.answers.concerns(site) || lacking(site, job).isPresent()) {
       return;
     }
-    boolean agrees = answer.getVerdict() == Verdict.VERDICT_AGREES;
-    String why = OneLine.of(answer.getReason());
-    Verdict before = agrees ? job.absent.remove(site) : job.absent.put(site, answer.getVerdict());
-    leases.withhold(job.runId(), site, !agrees);
-    if (!agrees) {
-      leases.taskOf(site).ifPresent(task -> leases.release(job.runId(), site, task));
-      LOG.info("job={} site={} {}", job.row.name(), site, why);
-      if (answer.getVerdict() != before
-          && answer.getVerdict() != Verdict.VERDICT_RESTS
-          && job.events.merge(site, 1, Integer::sum) <= MAX_EVENTS) {
+    AnswerRow.Kind kind =
+        switch (answer.getVerdict()) {
+          case VERDICT_AGREES -> AnswerRow.Kind.ACCEPTED;
+          case VERDICT_WAITS -> AnswerRow.Kind.UNDECIDED;
+          case VERDICT_RESTS -> AnswerRow.Kind.RESTING;
+          case VERDICT_REFUSES, VERDICT_UNSPECIFIED, UNRECOGNIZED -> AnswerRow.Kind.DECLINED;
+        };
+    job.watched |= kind != AnswerRow.Kind.ACCEPTED;
+    take(
+        job,
+        new AnswerRow(
+            site, kind, kind == AnswerRow.Kind.ACCEPTED ? "" : OneLine.of(answer.getReason())));
+  }
+
+  /**
+   * Hears a site's answer to a task before the job does. An older site has no other way to decline
+   * a job than to turn down the offer of a round.
+   */
+  void taskAnswered(Job job, SiteName site, TaskId task, TaskAnswer answer) {
+    boolean answersJob =
+        !version(site).capabilities().contains(Caller.ANSWERS)
+            && job.runner.awaitsAnswer(site, task);
+    if (answer.hasAccepted()) {
+      if (answersJob
+          && membership.isDeployed()
+          && job.answers.of(site).kind() == AnswerRow.Kind.NONE) {
+        take(job, new AnswerRow(site, AnswerRow.Kind.ACCEPTED, ""));
+      }
+    } else if (task.kind() == TaskId.Kind.TRAIN) {
+      if (answersJob) {
+        take(
+            job,
+            new AnswerRow(
+                site, AnswerRow.Kind.DECLINED, OneLine.of(answer.getRefused().getReason())));
+      } else {
+        job.answers.taskFailed(site);
+      }
+    }
+  }
+
+  private void take(Job job, AnswerRow answer) {
+    if (job.runner.done().isDone()) {
+      return;
+    }
+    SiteName site = answer.site();
+    boolean declines = answer.kind() == AnswerRow.Kind.DECLINED;
+    boolean available =
+        answer.kind() == AnswerRow.Kind.ACCEPTED || answer.kind() == AnswerRow.Kind.NONE;
+    if (job.answers.keep(answer) && !available) {
+      LOG.info(
+          "job={} site={} {}{}",
+          job.row.name(),
+          site,
+          declines ? "declined: " : "",
+          answer.reason());
+      if (answer.kind() != AnswerRow.Kind.RESTING) {
         audit
             .get()
             .event(
-                answer.getVerdict() == Verdict.VERDICT_WAITS ? "waits" : "refused",
+                declines ? "refused" : "waits",
                 job.row.name(),
-                "Job %s, site %s: %s".formatted(job.row.name(), site, why));
+                "Job %s, site %s: %s".formatted(job.row.name(), site, answer.reason()));
       }
     }
-    job.runner.absent(site, agrees ? null : why);
+    job.changed = true;
+    leases.withhold(job.runId(), site, !available);
+    if (!available) {
+      leases.taskOf(site).ifPresent(task -> leases.release(job.runId(), site, task));
+    }
+    if (declines) {
+      job.runner.declined(site, answer.reason());
+    }
+    job.runner.absent(site, available ? null : answer.reason());
   }
 
-  private void park(Job job) {
-    job.parked =
-        !job.absent.isEmpty()
-            && !job.waitedTooLong
-            && job.runner.needsMoreThan(leases.willing(job.runId()));
-    if (leases.park(job.runId(), job.parked)) {
-      job.runner.parked(job.parked);
-      job.cancelPatience.run();
-      if (job.parked) {
-        job.cancelPatience =
-            ports
-                .timer()
-                .schedule(
-                    ports.timer().nowMillis() + MAX_PARKED_MILLIS,
-                    () -> {
-                      job.waitedTooLong = true;
-                      settle();
-                    });
-        ports.owner().execute(slotFreed);
-      }
+  /** Gives the slots to the oldest jobs that have their sites. */
+  private void shareSlots() {
+    int free = membership.isDeployed() ? slots : count();
+    for (Job job : byId.values()) {
+      job.parked = job.wait.stepsAside() || free-- <= 0;
+      leases.park(job.runId(), job.parked);
     }
+    int vacant = count() - slotsTaken();
+    if (vacant > vacated) {
+      ports.owner().execute(slotFreed);
+    }
+    vacated = vacant;
   }
 
   SiteVersion version(SiteName site) {

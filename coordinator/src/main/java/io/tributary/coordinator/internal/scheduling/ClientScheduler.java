@@ -73,20 +73,27 @@ final class ClientScheduler {
     }
   }
 
-  /** The connected sites that are not withheld from a job, whoever uses them now. */
-  Set<SiteName> willing(String runId) {
-    Set<SiteName> sites = new HashSet<>(connected);
-    sites.removeAll(withheld.getOrDefault(runId, Set.of()));
-    return sites;
+  /** A parked job has the turn only if all are parked. */
+  void park(String runId, boolean waits) {
+    if (waits) {
+      parked.add(runId);
+    } else {
+      parked.remove(runId);
+    }
   }
 
-  /** A parked job has the turn only if all are parked. Returns whether that is news. */
-  boolean park(String runId, boolean waits) {
-    return waits ? parked.add(runId) : parked.remove(runId);
-  }
-
-  int parkedJobs() {
-    return parked.size();
+  /**
+   * Whether sites still work for a job that has stepped aside. The next job waits for them, or it
+   * would evaluate on a part of its sites.
+   */
+  private boolean isHandingOver() {
+    return !parked.isEmpty()
+        && parked.size() < line.size()
+        && leases.entrySet().stream()
+            .anyMatch(
+                lease ->
+                    parked.contains(lease.getValue().runId())
+                        && connected.contains(lease.getKey()));
   }
 
   /** A job starts; it joins the end of the line. */
@@ -243,7 +250,8 @@ final class ClientScheduler {
             .filter(runId -> !parked.contains(runId) && !leasesAny(runId))
             .findFirst()
             .or(() -> line.stream().filter(runId -> !parked.contains(runId)).findFirst())
-            .or(() -> Optional.ofNullable(line.peekFirst()));
+            .or(() -> Optional.ofNullable(line.peekFirst()))
+            .filter(any -> !isHandingOver());
     if (allTouched || !turn.equals(turnBefore)) {
       touched.addAll(connected);
       touched.addAll(shown.keySet());
@@ -280,7 +288,10 @@ final class ClientScheduler {
    * site and has offered none of them anything. A bounded wait, then {@link #passTurn}.
    */
   boolean isIdleTurn() {
-    return line.size() > 1 && !connected.isEmpty() && leases.isEmpty() && begun.isEmpty();
+    return line.size() - parked.size() > 1
+        && !connected.isEmpty()
+        && leases.isEmpty()
+        && begun.isEmpty();
   }
 
   /** Lets the next job have the turn, from the next {@link #settle} on. */

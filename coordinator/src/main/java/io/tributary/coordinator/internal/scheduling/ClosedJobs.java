@@ -211,7 +211,7 @@ public final class ClosedJobs {
                         goesOnLater
                             ? OutcomeCode.OUTCOME_CODE_WITHDRAWN
                             : OutcomeCode.OUTCOME_CODE_LATE,
-                        job.map(row -> "the job is " + JobViews.label(row.state()))
+                        job.map(row -> "the job is " + JobViews.label(row.shownState()))
                             .orElse("this coordinator has no such job")));
     return Optional.of(Envelope.newBuilder().setTaskOutcome(outcome).build());
   }
@@ -247,6 +247,11 @@ public final class ClosedJobs {
         untold.put(site, jobEnded);
       }
     }
+  }
+
+  /** A job that had failed goes on, so a site that missed its end need not hear of it. */
+  void resumed(String runId) {
+    untold.values().removeIf(end -> end.getFarewell().getRunId().equals(runId));
   }
 
   /** A site is back: it is told of the end that it missed. */

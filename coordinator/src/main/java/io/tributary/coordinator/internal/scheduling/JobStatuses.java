@@ -66,22 +66,46 @@ final class JobStatuses {
 
   /** Empty until the job has ended. */
   Optional<JobSummary> summary(JobRow row) {
-    return Optional.ofNullable(summaries.get(row.runId()))
-        .or(() -> row.state().isEnded() ? Optional.of(views.summary(row)) : Optional.empty());
+    return row.shownState().isEnded()
+        ? Optional.ofNullable(summaries.get(row.runId()))
+            .filter(kept -> kept.outcome().equals(JobViews.label(row.shownState())))
+            .or(() -> Optional.of(views.summary(row)))
+        : Optional.empty();
   }
 
   private JobView withAbsent(JobView view) {
-    return active
-        .find(view.runId())
-        .flatMap(job -> job.runner().absence())
-        .map(why -> Kinds.with(view, "reason", why))
-        .orElse(view);
+    Job job =
+        active.find(view.runId()).filter(found -> !found.runner().done().isDone()).orElse(null);
+    if (job == null) {
+      return view;
+    }
+    Map<String, String> missing = job.siteWait().missing();
+    return new JobView(
+        view.job(),
+        view.runId(),
+        view.state(),
+        job.cause().or(job.runner()::absence).orElse(view.reason()),
+        view.round(),
+        view.rounds(),
+        view.modelDigest(),
+        view.modelDirectory(),
+        view.submittedAt(),
+        view.roundsAtMost(),
+        view.submittedBy(),
+        view.sites(),
+        missing.isEmpty() ? null : missing,
+        job.siteWait().cause().isPresent() ? true : null);
   }
 
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */
   private JobStatus liveStatus(Job job) {
     JobStatus status = job.runner().status();
-    return job.seesAllSites() ? status : withConnections(status);
+    if (job.cause().isPresent()) {
+      status = Kinds.with(status, "waiting", job.siteWait().waiting().orElse(null));
+      // An opening says more itself: who is missing, and who refuses.
+      status = job.runner().isOpening() ? status : Kinds.with(status, "reason", job.cause().get());
+    }
+    return job.isParked() || job.runner().absence().isPresent() ? withConnections(status) : status;
   }
 
   /**

@@ -6,6 +6,7 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -14,7 +15,8 @@ import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.wire.WireLimits;
-import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Farewell;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
@@ -35,6 +37,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +75,8 @@ public final class ServedJobs implements Jobs {
   private final JobStores stores;
   private final JobStatuses statuses;
   private final Map<String, Asked> asked = new HashMap<>();
+  private final Set<String> retried = new HashSet<>(); // stranded runs that were resumed
+
   private final Map<String, CompletableFuture<JobSummary>> ends = new HashMap<>();
   private CompletableFuture<Void> idle = new CompletableFuture<>();
   public final CompletableFuture<Throwable> failed = new CompletableFuture<>();
@@ -88,7 +93,8 @@ public final class ServedJobs implements Jobs {
       CoordinatorCore.Options options,
       CoordinatorCore.Ports ports,
       ConnectedSites sites,
-      ClosedJobs closed) {
+      ClosedJobs closed,
+      Membership membership) {
     this.home = home;
     this.ledger = ledger;
     this.limits = limits;
@@ -100,7 +106,17 @@ public final class ServedJobs implements Jobs {
     BaseSender bases = new BaseSender(home, limits, ports, sites);
     this.active =
         new ActiveJobs(
-            ledger, limits, pace, ports, sites, closed, bases, () -> audit, this::startQueued);
+            ledger,
+            limits,
+            pace,
+            ports,
+            sites,
+            closed,
+            bases,
+            () -> audit,
+            this::startQueued,
+            membership,
+            options.maxRunningJobs());
     this.stores =
         new JobStores(
             home, ledger, limits, options, ports, runId -> active.find(runId).map(Job::runner));
@@ -125,7 +141,12 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    return ask(() -> views.of(add(job)));
+    return ask(() -> views.of(add(job, ownUser())));
+  }
+
+  @Override
+  public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
+    return ask(() -> views.of(add(job, OneLine.of(submitter))));
   }
 
   @Override
@@ -175,7 +196,12 @@ public final class ServedJobs implements Jobs {
 
   // ---- jobs come in ----
 
-  private JobRow add(JobSpec submitted) {
+  /** Who submits from within this process; nobody in a simulation. */
+  private String ownUser() {
+    return audit == Audit.NONE ? "" : Audit.user();
+  }
+
+  private JobRow add(JobSpec submitted, String submitter) {
     requireServing();
     JobSpec job = SummedValues.inNewestFormat(submitted);
     if (job.evaluatesOnTest() && ports.test().isEmpty()) {
@@ -210,6 +236,9 @@ public final class ServedJobs implements Jobs {
           "this home already has a job %s, %s: give the new one another name"
               .formatted(job.name(), described(views.named(job.name()))));
     }
+    if (!submitter.isEmpty()) {
+      ledger.keepSubmitter(row.runId(), submitter);
+    }
     ports.crash().reached(CrashMoment.JOB_SUBMITTED);
     LOG.info("job={} submitted as {}", row.name(), row.runId());
     announce(row);
@@ -220,7 +249,7 @@ public final class ServedJobs implements Jobs {
   private JobRow addOrGoOn(JobSpec job) {
     Optional<JobRow> known = ledger.jobNamed(job.name());
     if (known.isEmpty()) {
-      return add(job);
+      return add(job, ownUser());
     }
     JobRow row = known.get();
     if (!Arrays.equals(
@@ -236,6 +265,9 @@ public final class ServedJobs implements Jobs {
                   + " model is: to train again, give it another name or choose another `home` in the"
                   + " configuration")
               .formatted(row.name(), described(row)));
+    }
+    if (row.isStranded()) {
+      return resume(row);
     }
     return row; // also a paused one: whoever starts this process again need not be its operator
   }
@@ -261,7 +293,7 @@ public final class ServedJobs implements Jobs {
       if (row.state() == JobState.RUNNING) {
         LOG.info("job={} goes on where the ledger says it stands", row.name());
         takeUp(row); // all of them, even if the bound on running jobs was lowered meanwhile
-      } else if (row.state() == JobState.PAUSED) {
+      } else if (row.state() == JobState.PAUSED && !row.isStranded()) {
         LOG.warn(
             "job={} stays paused: `tributary job resume {} --config FILE` lets it go on",
             row.name(),
@@ -280,7 +312,7 @@ public final class ServedJobs implements Jobs {
       if (suspending
           || failure.isPresent()
           || active.slotsTaken() >= options.maxRunningJobs()
-          || active.count() >= CoordinatorConfig.Limits.MOST_RUNNING_JOBS) {
+          || active.count() >= ActiveJobs.MAX_JOBS) {
         return;
       }
       ledger.setJobState(row.runId(), JobState.RUNNING, "");
@@ -328,8 +360,10 @@ public final class ServedJobs implements Jobs {
   }
 
   private void begin(Job job) {
-    job.runner().start();
-    active.settle();
+    if (retried.remove(job.runId())) {
+      job.runner().forgetRefusals();
+    }
+    job.start();
   }
 
   private <T> void onOwner(CompletableFuture<T> work, BiConsumer<T, Throwable> then) {
@@ -364,6 +398,8 @@ public final class ServedJobs implements Jobs {
     if (summary.orElseThrow().outcome().equals("paused")) {
       if (wish.filter(Asked::stop).isPresent()) { // it came while the pause was under way
         end(job.row());
+      } else if (job.siteWait().failure().isPresent()) {
+        strand(job, job.siteWait().failure().get());
       } else {
         ledger.setJobState(job.runId(), JobState.PAUSED, summary.orElseThrow().reason());
         announce(row(job.runId()));
@@ -381,16 +417,50 @@ public final class ServedJobs implements Jobs {
       fail(cannotGoOn);
       return;
     }
-    if (now.state().isEnded()) {
-      statuses.ended(now, summary.orElseThrow());
+    if (now.shownState().isEnded()) {
+      statuses.ended(now, withSites(now, summary.orElseThrow()));
     }
-    if (now.state().isEnded() || suspending) { // this process will not see another end
+    if (now.shownState().isEnded() || suspending) { // this process will not see another end
       Optional.ofNullable(ends.remove(now.runId()))
-          .ifPresent(end -> end.complete(summary.orElseThrow()));
+          .ifPresent(end -> end.complete(statuses.summary(now).orElse(summary.orElseThrow())));
     }
     wish.ifPresent(waiting -> waiting.answer().complete(now));
     startQueued();
     answerIdle();
+  }
+
+  /** A job fails for lack of sites. All its work stays, here and at the sites. */
+  private void strand(Job job, String why) {
+    ledger.setJobState(job.runId(), JobState.PAUSED, why);
+    LOG.warn("job={} failed: {}", job.runId(), why);
+    job.broadcast(
+        Envelope.newBuilder()
+            .setFarewell(
+                Farewell.newBuilder()
+                    .setRunId(job.runId())
+                    .setReason(JobRow.STRANDED + " can take part")
+                    .setMayResume(true))
+            .build());
+    announce(row(job.runId()));
+  }
+
+  /** Adds what a runner does not know: which sites were missing. */
+  private JobSummary withSites(JobRow row, JobSummary summary) {
+    if (row.isStranded()) {
+      return Kinds.with(Kinds.with(summary, "outcome", "failed"), "reason", row.reason());
+    }
+    return absence(row)
+        .map(
+            who ->
+                Kinds.with(
+                    summary,
+                    "remark",
+                    summary.remark() == null ? who : summary.remark() + "\n" + who))
+        .orElse(summary);
+  }
+
+  private Optional<String> absence(JobRow row) {
+    return row.state() == JobState.COMPLETED ? views.sites(row).absence() : Optional.empty();
   }
 
   private void end(JobRow row) {
@@ -433,9 +503,16 @@ public final class ServedJobs implements Jobs {
       throw refused("job " + row.name() + " is being paused or stopped: ask again in a moment");
     }
     if (row.state() == JobState.PAUSED) {
+      if (row.isStranded()) {
+        retried.add(row.runId());
+        closed.resumed(row.runId());
+      }
+      JobAnswers.forgetDeclines(row, ledger);
       ledger.setJobState(row.runId(), JobState.QUEUED, "");
       announce(row(row.runId()));
       startQueued();
+    } else if (row.state() == JobState.RUNNING) {
+      active.askAgain(row);
     }
     return row(row.runId());
   }
@@ -490,7 +567,10 @@ public final class ServedJobs implements Jobs {
   private void answerIdle() {
     if (failure.isPresent()) {
       idle.completeExceptionally(failure.get());
-    } else if (active.count() == 0 && (suspending || ledger.countJobs(JobState.LIVE) == 0)) {
+    } else if (active.count() == 0
+        && (suspending
+            || ledger.jobs(JobState.LIVE, Integer.MAX_VALUE).stream()
+                .allMatch(JobRow::isStranded))) {
       idle.complete(null);
       idle = new CompletableFuture<>(); // for whoever asks when there are jobs again
     }
@@ -540,7 +620,7 @@ public final class ServedJobs implements Jobs {
     return row ->
         Optional.ofNullable(asked.get(row.runId()))
             .map(wish -> wish.stop() ? "stopping" : "pausing")
-            .orElse(JobViews.label(row.state()));
+            .orElse(JobViews.label(row.shownState()));
   }
 
   /** Throws when this process takes nothing up any more. */
@@ -558,7 +638,8 @@ public final class ServedJobs implements Jobs {
   }
 
   private static String described(JobRow row) {
-    return JobViews.label(row.state()) + (row.reason().isEmpty() ? "" : " (" + row.reason() + ")");
+    return JobViews.label(row.shownState())
+        + (row.reason().isEmpty() ? "" : " (" + row.reason() + ")");
   }
 
   /** The directory of a job's models, by the job's name. */
@@ -568,7 +649,7 @@ public final class ServedJobs implements Jobs {
 
   private void announce(JobRow row) {
     views.changed();
-    String state = JobViews.label(row.state());
+    String state = JobViews.label(row.shownState());
     audit.note(
         "coordinator",
         "job-" + state,
@@ -580,7 +661,14 @@ public final class ServedJobs implements Jobs {
         row.reason());
     if (row.state().isEnded()
         || (row.state() == JobState.PAUSED && !row.reason().equals(PAUSED_BY_OPERATOR))) {
-      audit.event(state, row.name(), "Job " + row.name() + ": " + described(row));
+      audit.event(
+          state,
+          row.name(),
+          "Job "
+              + row.name()
+              + ": "
+              + described(row)
+              + absence(row).map(who -> ". " + who).orElse(""));
     }
     sites.names().forEach(site -> active.announce(row, site));
   }

@@ -168,7 +168,11 @@ public final class Sites {
 
   /** Gives up the task of a site whose key is revoked, so that no round waits for its return. */
   public void revoked(SiteName site) {
-    owner.execute(() -> expel(site));
+    owner.execute(
+        () -> {
+          jobs.membership().refresh();
+          expel(site);
+        });
   }
 
   /** Lets an ejected site connect again; fails when it is not ejected. */
@@ -220,6 +224,11 @@ public final class Sites {
     Check check =
         new Check(new HashSet<>(), connected.names(), new TreeMap<>(), new CompletableFuture<>());
     checks.put(id, check);
+    if (!job.namedSites().isEmpty()) {
+      check.awaited().removeIf(site -> !job.namedSites().contains(site.value()));
+      job.namedSites()
+          .forEach(site -> check.answers().put(site, new SiteCheck(null, "not connected")));
+    }
     if (job.modelConfig() instanceof TableConfig table) {
       table.features().forEach(feature -> check.columns().add(feature.name()));
       check.columns().add(table.label().name());
@@ -460,6 +469,12 @@ public final class Sites {
     }
     if (job.get().runner().done().isDone() && closed.goesOn(task.runId())) {
       return; // its runner has given up, and would take what it does not know for late
+    }
+    if (message.hasTaskAnswer()) {
+      jobs.taskAnswered(job.get(), site, task, message.getTaskAnswer());
+      if (message.getTaskAnswer().hasRefused() && job.get().isDeclinedBy(site)) {
+        return; // its task has ended with the decline
+      }
     }
     job.get().runner().received(site, message);
     if (message.hasTaskAnswer() && message.getTaskAnswer().hasRefused()) {

@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -113,6 +114,27 @@ public final class CertificateDesk implements Registrar, AutoCloseable {
       registered = true;
     }
     return registered;
+  }
+
+  /**
+   * Returns the sites with a certificate or an invitation; none if the register cannot name all.
+   */
+  public Set<SiteName> enrolled() {
+    try {
+      return !registered() || register.isInherited()
+          ? Set.of()
+          : register.list().stream()
+              .filter(entry -> !entry.state().equals("revoked"))
+              .filter(
+                  entry ->
+                      entry.certificate() == null
+                          || PeerIdentity.Person.of(entry.certificate()).isEmpty())
+              .map(SiteRegister.Entry::site)
+              .collect(Collectors.toSet());
+    } catch (UserErrorException e) {
+      var unused = trouble(e);
+      return Set.of();
+    }
   }
 
   private void keepUp() {

@@ -69,6 +69,6 @@ public final class HomeJobs implements JobReader {
                     job ->
                         job.state() == JobState.RUNNING
                             ? "suspended"
-                            : JobViews.label(job.state()))));
+                            : JobViews.label(job.shownState()))));
   }
 }

@@ -51,6 +51,7 @@ public final class JobViews {
   /** By run. Each takes all records of its job to find, and each change lists all jobs again. */
   private final Map<String, String> bestDigests = new ConcurrentHashMap<>();
 
+  private final Map<String, JobSites> endedSites = new ConcurrentHashMap<>();
   private List<JobView> listed; // null: to be read
 
   /**
@@ -88,6 +89,7 @@ public final class JobViews {
 
   public JobView of(JobRow row) {
     Optional<ModelRow> head = ledger.head(row.runId());
+    JobSites sites = sites(row);
     return new JobView(
         row.name(),
         row.runId(),
@@ -98,7 +100,22 @@ public final class JobViews {
         keptDigest(row, head),
         head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
         row.submittedAt().truncatedTo(ChronoUnit.SECONDS).toString(),
-        row.spec().analysis() == null ? null : true);
+        row.spec().analysis() == null ? null : true,
+        ledger.submitter(row.runId()).orElse(null),
+        sites.taking(),
+        sites.missing().isEmpty() ? null : sites.missing(),
+        row.isStranded() ? true : null);
+  }
+
+  /** Who takes part in a job, or took part. */
+  public JobSites sites(JobRow row) {
+    if (!row.state().isEnded()) {
+      return JobSites.of(ledger, row);
+    }
+    if (endedSites.size() > MAX_LISTED) {
+      endedSites.clear();
+    }
+    return endedSites.computeIfAbsent(row.runId(), any -> JobSites.of(ledger, row));
   }
 
   /** Of the model that the job's directory describes; null if there is none. */
@@ -140,7 +157,7 @@ public final class JobViews {
   public static JobStatus in(JobStatus last, JobRow row) {
     return new JobStatus(
         last.job(),
-        label(row.state()),
+        label(row.shownState()),
         row.reason().isEmpty() ? null : row.reason(),
         last.round(),
         last.rounds(),
@@ -209,7 +226,7 @@ public final class JobViews {
     String noLoss = last == null ? null : last.whyNoLoss();
     return new JobSummary(
         row.name(),
-        label(row.state()),
+        label(row.shownState()),
         row.reason().isEmpty() ? noLoss : row.reason(),
         head.map(ModelRow::round).orElse(0),
         last == null ? null : records.get(0).heldOut().loss(),

@@ -1,0 +1,214 @@
+package io.tributary.coordinator.internal.scheduling;
+
+import io.tributary.common.audit.Audit;
+import io.tributary.common.job.RoundRules;
+import io.tributary.coordinator.job.JobRunner;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.Timer;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.NewestMap;
+import io.tributary.coordinator.round.Attendance;
+import io.tributary.coordinator.round.Attendance.Kind;
+import io.tributary.coordinator.round.Attendance.Outlook;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Acts on one job's {@link Attendance}: tells the operator who is missing, lets the job step aside,
+ * and ends it when waiting is useless or over. Confined to the owner's thread.
+ */
+final class SiteWait {
+  private static final Logger LOG = LoggerFactory.getLogger(SiteWait.class);
+
+  /** A connection that is replaced within this time calls nobody, and starts no other job. */
+  static final long NOTICE_MILLIS = 2_000;
+
+  /** The same event is not repeated sooner, however often a site comes and goes. */
+  private static final long REPEAT_MILLIS = 600_000;
+
+  private static final long DEFAULT_WAIT_MILLIS =
+      RoundRules.builder().cohort(1).build().startWaitMillis();
+
+  private final JobRow job;
+  private final JobRunner runner;
+  private final JobAnswers answers;
+  private final Membership membership;
+  private final Timer timer;
+  private final Supplier<Audit> audit;
+  private final Countdown notice;
+  private final Countdown lastAnswers;
+  private final Countdown ownWait;
+  private final Countdown stewardWait;
+  private final Countdown cohortWait;
+  private final Map<String, Long> toldAtMillis = new NewestMap<>(64);
+  private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
+  private boolean lacksSites;
+  private boolean stepsAside;
+  private String told = "";
+  private @Nullable String failure;
+
+  /** Calls {@code lookAgain} whenever one of its waits is over. */
+  SiteWait(
+      JobRow job,
+      JobRunner runner,
+      JobAnswers answers,
+      Membership membership,
+      Timer timer,
+      Supplier<Audit> audit,
+      Runnable lookAgain) {
+    this.job = job;
+    this.runner = runner;
+    this.answers = answers;
+    this.membership = membership;
+    this.timer = timer;
+    this.audit = audit;
+    this.notice = new Countdown(timer, lookAgain);
+    this.lastAnswers = new Countdown(timer, lookAgain);
+    this.ownWait = new Countdown(timer, lookAgain);
+    this.stewardWait = new Countdown(timer, lookAgain);
+    this.cohortWait = new Countdown(timer, lookAgain);
+  }
+
+  /** Works out anew where the job stands. Never called from within a job's step. */
+  void look() {
+    answers.recovered(runner.need()).forEach(runner::askAgain);
+    attendance = answers.attendance(runner.need(), runner.isOpening());
+    if (attendance.outlook() == Outlook.FAILS && lastAnswers.millisLeft().isEmpty()) {
+      membership.refresh(); // a site may have been invited meanwhile
+      attendance = answers.attendance(runner.need(), runner.isOpening());
+    }
+    Outlook outlook = attendance.outlook();
+    lacksSites = outlook != Outlook.RUNS;
+    boolean postponed = attendance.count(Kind.POSTPONED) > 0;
+    notice.runWhile(lacksSites, NOTICE_MILLIS);
+    stepsAside = lacksSites && (postponed || notice.isOver());
+    if (outlook == Outlook.WAITS && notice.isOver()) {
+      tellOperator();
+    } else {
+      told = "";
+    }
+
+    RoundRules rules = job.spec().round();
+    boolean blocked = stopsClock() && !runner.isOpening();
+    // No time mends a failing task, so a job does not wait for ever for such sites alone.
+    boolean bounded =
+        !waitsForEver() || (attendance.count(Kind.FAILING) > 0 && attendance.count(Kind.AWAY) == 0);
+    ownWait.runWhile(blocked && bounded && !postponed, rules.startWaitMillis());
+    stewardWait.runWhile(blocked && bounded, RoundRules.MAX_WAIT_MILLIS);
+    lastAnswers.runWhile(outlook == Outlook.FAILS, NOTICE_MILLIS);
+    cohortWait.runWhile(!lacksSites && gathersOnlyLostSites(), rules.rejoinGraceMillis());
+    if (lastAnswers.isOver() || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
+      fail("");
+    } else if (ownWait.isOver() || stewardWait.isOver()) {
+      fail(
+          " within "
+              + (ownWait.isOver() ? rules.startWaitMillis() : RoundRules.MAX_WAIT_MILLIS)
+              + " ms");
+    } else if (cohortWait.isOver()) {
+      runner.startWithout(rules.cohort());
+    }
+  }
+
+  /** A stored job states every default, so a wait of its own is one that differs from that. */
+  private boolean waitsForEver() {
+    return membership.mode() == Membership.Mode.SERVING
+        && job.spec().round().startWaitMillis() == DEFAULT_WAIT_MILLIS;
+  }
+
+  /** Whether a job with a quorum waits for sites that were here before, not for new ones. */
+  private boolean gathersOnlyLostSites() {
+    return waitsForEver()
+        && runner.isGatheringCohort()
+        && attendance.sites().keySet().stream().filter(membership::wasSeen).count()
+            >= job.spec().round().cohort();
+  }
+
+  private void tellOperator() {
+    String message = "Job " + job.name() + " waits for " + attendance.awaited();
+    // A site that waits for its steward has had an event of its own, and quiet hours need none.
+    boolean onlyPostponed =
+        attendance.count(Kind.READY) + attendance.count(Kind.POSTPONED) >= attendance.needed();
+    Long last = toldAtMillis.get(message);
+    if (!onlyPostponed
+        && !message.equals(told)
+        && (last == null || timer.nowMillis() - last >= REPEAT_MILLIS)) {
+      toldAtMillis.put(message, timer.nowMillis());
+      LOG.warn("job={} waits for {}", job.name(), attendance.awaited());
+      audit.get().event("waits", job.name(), message);
+    }
+    told = message;
+  }
+
+  private void fail(String after) {
+    failure =
+        "%s%s: %s. Once that is mended, `tributary job resume %s` goes on"
+            .formatted(JobRow.STRANDED, after, attendance.failure(), job.name());
+    close();
+    runner.pause(JobRow.STRANDED); // sites hear this, and not each other's reasons
+  }
+
+  /** Whether the job leaves its slot to the next one. */
+  boolean stepsAside() {
+    return stepsAside;
+  }
+
+  /** Whether the job's own timeouts must not run. Those of open tasks always do. */
+  boolean stopsClock() {
+    return lacksSites
+        && runner.onlyWaits()
+        && (!runner.isOpening() || (waitsForEver() && job.spec().round().openingMillis() == null));
+  }
+
+  /** Whom the job waits for, if it does. */
+  Optional<String> cause() {
+    if (lacksSites) {
+      return Optional.of(
+          attendance.outlook() == Outlook.FAILS
+              ? attendance.failure()
+              : "waits for " + attendance.awaited());
+    }
+    return runner.isGatheringCohort()
+            && attendance.count(Kind.AWAY) > 0
+            && attendance.count(Kind.READY) < job.spec().round().cohort()
+        ? Optional.of("waits for " + attendance.awaited())
+        : Optional.empty();
+  }
+
+  /** How long the job still waits, if that wait has an end. */
+  Optional<JobStatus.Waiting> waiting() {
+    return ownWait.millisLeft().stream()
+        .mapToObj(
+            left -> new JobStatus.Waiting(attendance.count(Kind.READY), attendance.needed(), left))
+        .findFirst();
+  }
+
+  /** Returns the sites that cannot take a task now, with the reasons. */
+  SortedMap<String, String> missing() {
+    SortedMap<String, String> missing = new TreeMap<>();
+    attendance
+        .sites()
+        .forEach(
+            (site, standing) -> {
+              if (standing.kind() != Kind.READY) {
+                missing.put(site.value(), standing.reason());
+              }
+            });
+    return missing;
+  }
+
+  /** Why the job was ended here, if it was. */
+  Optional<String> failure() {
+    return Optional.ofNullable(failure);
+  }
+
+  void close() {
+    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait).forEach(Countdown::reset);
+  }
+}

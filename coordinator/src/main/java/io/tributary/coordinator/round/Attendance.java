@@ -1,0 +1,126 @@
+package io.tributary.coordinator.round;
+
+import io.tributary.common.tls.SiteName;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Whether a job can go on with the sites that it has, as a pure function of where each site stands.
+ * The page, {@code job status} and events all show the cause that is worked out here.
+ *
+ * @param sites every site that the job could use
+ * @param needed how many of them must be ready
+ * @param complete whether no other site can connect without a new invitation
+ */
+@NullMarked
+public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolean complete) {
+  private static final int MAX_NAMES = 20;
+  private static final int MAX_REASONS = 10;
+
+  /** Where a site stands with a job. */
+  public enum Kind {
+    /** It can take a task now, or has delivered this round's update. */
+    READY,
+    /** It is connected, and its answer is still to come. */
+    ASKED,
+    AWAY,
+    /** It waits for its steward, or for the end of its quiet hours. */
+    POSTPONED,
+    /** It has accepted the job, but its task in this round failed. A restart may help. */
+    FAILING,
+    DECLINED
+  }
+
+  /** Where a site stands, and why in words for people. */
+  public record Standing(Kind kind, String reason) {
+    public static final Standing READY = new Standing(Kind.READY, "");
+  }
+
+  /** What the job should do, from best to worst. */
+  public enum Outlook {
+    RUNS,
+    WAITS,
+    FAILS
+  }
+
+  public Outlook outlook() {
+    if (count(Kind.READY) >= needed) {
+      return Outlook.RUNS;
+    }
+    int declined = count(Kind.DECLINED);
+    int failing = count(Kind.FAILING);
+    // A task that fails at every site points to the job, not to the sites.
+    int possible = failing > 1 && failing + declined == sites.size() ? 0 : sites.size() - declined;
+    boolean hopeless =
+        complete
+            ? possible < needed && possible < sites.size()
+            : possible == 0 && sites.size() >= needed;
+    return hopeless ? Outlook.FAILS : Outlook.WAITS;
+  }
+
+  public int count(Kind kind) {
+    return (int) sites.values().stream().filter(site -> site.kind() == kind).count();
+  }
+
+  /** Names the sites that the job waits for. Those that have declined are not to blame. */
+  public String awaited() {
+    String named = reasons(kind -> kind != Kind.READY && kind != Kind.DECLINED);
+    int unknown = needed - sites.size() + count(Kind.DECLINED);
+    if (unknown <= 0) {
+      return named;
+    }
+    return (named.isEmpty() ? "" : named + "; ")
+        + unknown
+        + (unknown == 1 ? " more site" : " more sites")
+        + " to join";
+  }
+
+  /** Says why the job ends without its sites, with the declines first. */
+  public String failure() {
+    String declines = reasons(kind -> kind == Kind.DECLINED);
+    String others = reasons(kind -> kind != Kind.READY && kind != Kind.DECLINED);
+    return "only %s of at least %s can take part".formatted(count(Kind.READY), needed)
+        + (declines.isEmpty() ? "" : ". Declined by " + declines)
+        + (others.isEmpty() ? "" : ". Missing: " + others);
+  }
+
+  private String reasons(Predicate<Kind> wanted) {
+    SortedMap<String, String> reasons = new TreeMap<>();
+    sites.forEach(
+        (site, standing) -> {
+          if (wanted.test(standing.kind())) {
+            reasons.put(site.value(), standing.reason());
+          }
+        });
+    return listed(reasons);
+  }
+
+  /** Lists sites with their reasons on one line. Sites with the same reason stand together. */
+  public static String listed(Map<String, String> reasonsBySite) {
+    Map<String, List<String>> byReason = new LinkedHashMap<>();
+    reasonsBySite.forEach(
+        (site, why) -> byReason.computeIfAbsent(why, any -> new ArrayList<>()).add(site));
+    return first(
+        MAX_REASONS,
+        "; ",
+        byReason.entrySet().stream()
+            .map(each -> first(MAX_NAMES, ", ", each.getValue()) + ": " + each.getKey())
+            .toList());
+  }
+
+  private static String first(int max, String separator, List<String> all) {
+    return all.size() <= max
+        ? String.join(separator, all)
+        : String.join(separator, all.subList(0, max))
+            + separator
+            + "and "
+            + (all.size() - max)
+            + " more";
+  }
+}
