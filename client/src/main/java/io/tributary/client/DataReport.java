@@ -14,22 +14,20 @@ import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.TrainingChoices;
-import io.tributary.client.targets.TargetTexts;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TextModelConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -124,7 +122,6 @@ public record DataReport(
         null);
   }
 
-  private static final int NAMED = 20;
   private static final int SHOWN_LABELS = 50;
 
   /**
@@ -165,18 +162,8 @@ public record DataReport(
       problems.addAll(TaskAdmission.privateFindings(site, job, data));
     }
     DataForJob forJob = job == null || governed ? null : forJob(site, job, data);
-    warnOfTexts(reading, copies, problems);
-    if (chats != null) {
-      chats.warnings().forEach(warning -> warn(problems, "%s", warning));
-    }
-    if (forJob != null) {
-      addProblems(chats == null ? forJob : Kinds.with(forJob, "texts-cut", 0), texts, problems);
-      if (job.readsAnnotations() && forJob.refusal() == null) {
-        TargetTexts.of(job, data.texts())
-            .warnings()
-            .forEach(warning -> warn(problems, "%s", warning));
-      }
-    }
+    DataProblems.ofEmpty(null, reading.emptyTexts()).ifPresent(problems::add);
+    problems.addAll(DataFindings.ofTexts(job, data, copies, chats, forJob));
     problems.sort(Comparator.comparing(DataProblem::severity).reversed());
     return new DataReport(
         reading.source().path(),
@@ -277,70 +264,6 @@ public record DataReport(
       objection = PolicyChecks.objectionToSteps(site.policy(), seen.stepsPerRound());
     }
     return objection.map(seen::refusedFor).orElse(seen);
-  }
-
-  private static void warnOfTexts(DataReading reading, int copies, List<DataProblem> problems) {
-    if (reading.emptyTexts() > 0) {
-      warn(problems, "%d rows or files hold no text: they are left out", reading.emptyTexts());
-    }
-    if (copies > 0) {
-      warn(
-          problems,
-          "%d texts are exact copies of others: they count as often as they occur",
-          copies);
-    }
-  }
-
-  private static void addProblems(
-      DataForJob job, TokenizedTexts texts, List<DataProblem> problems) {
-    if (job.refusal() != null) {
-      problems.add(new DataProblem(Severity.REFUSED, null, null, job.refusal()));
-    }
-    if (!job.unknownLabels().isEmpty()) {
-      problems.add(
-          new DataProblem(
-              Severity.REFUSED,
-              null,
-              null,
-              "labels that are %s, with their texts: "
-                      .formatted(
-                          job.objective().equals(Objective.REGRESSION.toString())
-                              ? "no number"
-                              : "no class of the job")
-                  + some(job.unknownLabels().entrySet())
-                  + "; map them by data.labels, or take their texts away"));
-    }
-    if (!job.missingLabels().isEmpty()) {
-      warn(problems, "classes of the job that no text here has: %s", some(job.missingLabels()));
-    }
-    if (job.textsCut() != null && job.textsCut() > 0) {
-      warn(
-          problems,
-          "%d of %d texts are longer than the %d tokens that the model reads: their ends are cut"
-              + " off",
-          job.textsCut(),
-          texts.count(),
-          job.contextLength());
-    }
-    if (job.copiesAcrossSplit() != null && job.copiesAcrossSplit() > 0) {
-      warn(
-          problems,
-          "%d texts judge while copies of them are trained on: scores look better than they are",
-          job.copiesAcrossSplit());
-    }
-    if (job.contextLength() == null) {
-      warn(problems, "the job's network is external: what it makes of this, its trainer knows");
-    }
-  }
-
-  private static String some(Collection<?> names) {
-    return names.stream().limit(NAMED).map(String::valueOf).collect(Collectors.joining(", "))
-        + (names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "");
-  }
-
-  private static void warn(List<DataProblem> problems, String format, Object... values) {
-    problems.add(
-        new DataProblem(Severity.WARNING, null, null, String.format(Locale.ROOT, format, values)));
   }
 
   /** The worst that was found, or null if nothing was. */

@@ -21,6 +21,8 @@ final class ChatDraft {
   /** What even GPT-2 can read. */
   private static final int LONGEST_CONTEXT = 1024;
 
+  private static final int LONGEST_OF_DEFAULT_MODEL = 4096;
+
   private ChatDraft() {}
 
   /** The text of the job; model, name and sites may be null. */
@@ -34,6 +36,13 @@ final class ChatDraft {
         JobSpec.fromYaml(
             "{name: %s, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 1, steps: 1}, round: {cohort: %d}}"
                 .formatted(jobName, sites == null ? 2 : sites));
+    int needed = contextLength(corpus, from);
+    int context =
+        Math.min(
+            needed,
+            model == null || model.equals(DEFAULT_MODEL)
+                ? LONGEST_OF_DEFAULT_MODEL
+                : LONGEST_CONTEXT);
     return
 """
 # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
@@ -43,9 +52,12 @@ rounds: 10
 model: {from: %s, context-length: %d, tuning: {kind: lora}}
 """
             .formatted(
-                jobName,
-                FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model),
-                contextLength(corpus, from))
+                jobName, FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model), context)
+        + (needed > context
+            ? "# WARNING: some conversations need a context-length of about "
+                + needed
+                + ": raise it if the model has so many positions\n"
+            : "")
         + round;
   }
 
@@ -59,6 +71,6 @@ model: {from: %s, context-length: %d, tuning: {kind: lora}}
         all.targets() > 0,
         from + " has no conversation to learn from: " + String.join("; ", all.leftOut().keySet()));
     int tokens = all.lengths().ninetyNineOfHundred() / BYTES_A_TOKEN + TOKENS_OF_FORMAT;
-    return Math.max(SHORTEST_CONTEXT, Math.min(LONGEST_CONTEXT, 2 * Integer.highestOneBit(tokens)));
+    return Math.max(SHORTEST_CONTEXT, 2 * Integer.highestOneBit(tokens));
   }
 }

@@ -36,6 +36,8 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private volatile int sites;
   private volatile int lastRound;
   private volatile long allSteps;
+  private volatile long earlierSteps; // of the rounds before a resume
+  private double stepsOfSite;
 
   /**
    * A display.
@@ -58,6 +60,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   public void started(int sites, long smallestBytes, long largestBytes, long stepsOfRound) {
     this.sites = sites;
     allSteps = Math.round(rounds * stepsOfRound);
+    stepsOfSite = (double) stepsOfRound / sites;
     say("%d virtual sites with %,d to %,d %s each.", sites, smallestBytes, largestBytes, unit);
     if (objective == Objective.ANALYSIS) {
       return;
@@ -88,6 +91,9 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   @Override
   public void round(RoundLine line) {
     lastRound = line.round();
+    if (steps.sum() == 0 && line.outcome().equals("committed")) {
+      earlierSteps += Math.round(stepsOfSite * line.selected());
+    }
     if (objective != Objective.ANALYSIS) {
       out.println(row(line));
     }
@@ -101,7 +107,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     if (objective == Objective.ANALYSIS) {
       return Activity.working("round " + (lastRound + 1) + ", " + tasks + " tasks done");
     }
-    long done = steps.sum();
+    long done = earlierSteps + steps.sum();
     if (done == 0) {
       return Activity.working(
           "evaluated at "

@@ -6,6 +6,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.simulation.virtual.RoundLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SimulationDisplayTest {
@@ -55,5 +56,19 @@ class SimulationDisplayTest {
     RoundLine bare =
         new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null, null);
     assertThat(SimulationDisplay.row(bare)).matches(" +1  aborted +0/9 +9 +0 +- +- +-");
+  }
+
+  @Test
+  void aResumedRunCountsTheStepsOfItsEarlierRounds() {
+    SimulationDisplay display =
+        new SimulationDisplay(
+            new PrintWriter(new StringWriter()), 5, "texts", Objective.LANGUAGE_MODEL);
+    display.started(2, 10, 10, 80);
+    for (String outcome : List.of("initial", "committed", "aborted", "committed")) {
+      display.round(
+          new RoundLine(1, 1, outcome, 2, 2, 0, 0, 0, null, 0, 0, null, null, null, null));
+    }
+    display.stepDone();
+    assertThat(display.get().toString()).contains("step 161 of 400");
   }
 }

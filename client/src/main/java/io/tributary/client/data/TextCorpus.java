@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.usage;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.MemoryBounds;
@@ -20,9 +21,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -43,6 +46,7 @@ public final class TextCorpus {
   private final Path root;
   private final List<Path> files;
   private final boolean conll;
+  private final Set<DataProblem> warnings = new LinkedHashSet<>();
   private Boolean conversations; // null until it is asked
 
   /** The texts at a source's path. Its other keys hold for each part that can use them. */
@@ -51,6 +55,11 @@ public final class TextCorpus {
     this.root = SourceKeys.location(stated);
     this.files = DataFiles.at(root);
     this.conll = stated.format() == DataFormat.CONLL || TextColumns.isConll(stated, files);
+  }
+
+  /** What was doubtful in the files that have been read. */
+  public List<DataProblem> warnings() {
+    return List.copyOf(warnings);
   }
 
   /** Whether its parts are conversations. */
@@ -195,7 +204,10 @@ public final class TextCorpus {
                 .formatted(siteColumn != null ? SiteColumn.OPTION : "data.person", part));
       }
       SiteColumn sites = siteColumn == null ? null : new SiteColumn(siteColumn);
-      TextDataset texts = DataReader.read(source, limits, sites).sound();
+      DataReading reading = DataReader.read(source, limits, sites);
+      TextDataset texts = reading.sound();
+      warnings.addAll(reading.problems());
+      DataProblems.ofEmpty(source.path(), reading.emptyTexts()).ifPresent(warnings::add);
       bytes += texts.byteCount() + (long) MemoryBounds.BYTES_A_TEXT * texts.textCount();
       requireRoom(bytes, limits);
       if (label != null) {

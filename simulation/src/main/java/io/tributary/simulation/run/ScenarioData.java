@@ -3,11 +3,16 @@ package io.tributary.simulation.run;
 import static java.util.Objects.requireNonNull;
 
 import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataReader;
+import io.tributary.client.data.DataReading;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
-import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.scoring.ScoringSet;
 import io.tributary.client.scoring.TestSets;
 import io.tributary.client.train.ProgramFile;
@@ -20,6 +25,7 @@ import io.tributary.simulation.virtual.SourceText;
 import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.training.table.ScaledRows;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -163,14 +169,28 @@ final class ScenarioData {
         scenario.builtIn, "--data is missing: name a file or a directory of texts");
   }
 
-  private static List<SourceText> files(Path path) throws IOException {
+  private List<SourceText> files(Path path) throws IOException {
     List<SourceText> texts = new ArrayList<>();
-    for (Path file : DataFiles.at(path)) {
+    List<DataProblem> problems = new ArrayList<>();
+    List<Path> files = DataFiles.at(path);
+    for (Path file : files) {
       if (Files.size(file) > 0) {
         String name = file.equals(path) ? fileName(file) : path.relativize(file).toString();
-        texts.add(new SourceText(name, TextDataset.read(file).bytes()));
+        DataReading reading =
+            DataReader.read(
+                DataSource.builder().path(file.toString()).format(DataFormat.TEXT).build(),
+                DataLimits.standard());
+        texts.add(new SourceText(name, reading.sound().bytes()));
+        problems.addAll(reading.problems());
       }
     }
+    DataProblems.ofEmpty(path.toString(), files.size() - texts.size()).ifPresent(problems::add);
+    problems.addAll(
+        DataFindings.ofCopies(
+            texts.size()
+                - (int)
+                    texts.stream().map(text -> ByteBuffer.wrap(text.bytes())).distinct().count()));
+    DataWarnings.ofFiles(problems, listener::warning);
     return texts;
   }
 

@@ -26,6 +26,7 @@ import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.SimulationRules;
+import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
@@ -139,6 +140,10 @@ public final class ScenarioRun {
                   .toList();
       stated = NamedSites.among(stated, names, this::warn);
     }
+    if (rows instanceof TextRecords texts && FittedContext.applies(stated, job)) {
+      stated =
+          FittedContext.of(stated, texts, workers == null ? 1 : workers, out, listener::warning);
+    }
     JobSpec fitted =
         SimulationRules.fit(
             stated,
@@ -196,6 +201,7 @@ public final class ScenarioRun {
       Workers.requireRoom(options.job(), options.workers());
     }
 
+    DataWarnings.ofSites(options, listener::warning);
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
     ModelDirectory model =

@@ -60,11 +60,14 @@ record TextRequest(
     }
     TextCorpus corpus = new TextCorpus(source.get());
     if (!classifies) {
-      return Optional.of(new TextRecords(corpus.read(siteColumn)));
+      TextRecords texts = new TextRecords(corpus.read(siteColumn));
+      DataWarnings.ofFiles(corpus.warnings(), warnings);
+      return Optional.of(texts);
     }
     List<String> classes = job.readsAnnotations() ? List.of() : job.data().classes();
     String label = job.data().label() == null ? null : job.data().label().name();
     TextRecords texts = new TextRecords(corpus.readLabelled(siteColumn, label, classes));
+    DataWarnings.ofFiles(corpus.warnings(), warnings);
     if (job.readsAnnotations()) {
       texts
           .parts()

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -82,6 +83,13 @@ final class OutDirectory {
       DurableFiles.write(file, Json.MAPPER.writeValueAsBytes(wanted));
     }
     return new OutDirectory(path);
+  }
+
+  static OptionalInt contextLength(Path out) throws IOException {
+    Path file = out.resolve(IDENTITY);
+    return Files.exists(file)
+        ? OptionalInt.of(read(file).at("/job/model/context-length").asInt())
+        : OptionalInt.empty();
   }
 
   private static ObjectNode identity(SimulationOptions options) throws IOException {

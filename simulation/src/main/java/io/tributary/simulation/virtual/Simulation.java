@@ -48,6 +48,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -401,5 +402,13 @@ public final class Simulation {
         lines,
         last == null ? null : last.heldOut().scores(),
         best.remark(completed));
+  }
+
+  /**
+   * The context length of the simulation that has begun in a directory, if one has; 0 if its job
+   * states none.
+   */
+  public static OptionalInt contextLengthIn(Path out) throws IOException {
+    return OutDirectory.contextLength(out);
   }
 }

@@ -41,7 +41,6 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.training.finetune.MemoryNeed;
 import java.io.IOException;
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -499,30 +498,7 @@ public final class TaskAdmission implements JobExaminer {
     if (check.refusal() != null) {
       return List.of(new DataProblem(DataProblem.Severity.REFUSED, null, null, check.refusal()));
     }
-    PrivateData records = trainer.records(job);
-    List<DataProblem> findings = new ArrayList<>(records.findings().get());
-    if (records.records().copies() > 0) {
-      findings.add(
-          new DataProblem(
-              DataProblem.Severity.WARNING,
-              null,
-              null,
-              "%d of %d records are copies of others, and each is protected by itself: if they are one person's, state data.person"
-                  .formatted(records.records().copies(), records.records().count())));
-    }
-    if (records.records().nameless() > 0) {
-      findings.add(
-          new DataProblem(
-              DataProblem.Severity.WARNING,
-              null,
-              null,
-              "%d rows have a missing value in %s and are not used; the others are of %d persons"
-                  .formatted(
-                      records.records().nameless(),
-                      site.data().person(),
-                      records.records().count())));
-    }
-    return findings;
+    return DataFindings.ofRecords(trainer.records(job), site.data().person());
   }
 
   private static PrivateData records(JobSpec job, LocalTrainer trainer) {

@@ -5,6 +5,7 @@ import io.tributary.client.data.DataProblem.Severity;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Collects what is wrong while data is read: the first of them in words, the others as a count. */
 public final class DataProblems {
@@ -59,5 +60,17 @@ public final class DataProblems {
   /** Whether any of them keeps the site from starting, kept or not. */
   public boolean anyUnreadable() {
     return unreadable;
+  }
+
+  /** The warning of so many rows or files without a text; the path may be null. */
+  public static Optional<DataProblem> ofEmpty(String path, int count) {
+    return count == 0
+        ? Optional.empty()
+        : Optional.of(
+            new DataProblem(
+                Severity.WARNING,
+                path,
+                null,
+                count + " rows or files hold no text: they are left out"));
   }
 }
