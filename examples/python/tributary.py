@@ -630,6 +630,8 @@ def _job_text(job, model=None, **defaults):
 
 def _names_pretrained(text: str) -> bool:
     """Whether a job, as JSON or YAML, has `model.from`. The standard library parses no YAML."""
+    with contextlib.suppress(ValueError, LookupError, TypeError):
+        return "from" in json.loads(text)["model"]  # a purpose may hold a # or "from:"
     bare = re.sub(r"(?m)(^|\s)#.*", "", text)
     block = re.search(r"""(?m)^["']?model["']? *:.*(\n([ }].*)?)*""", bare)
     return bool(re.search(r"""[\s{,]["']?from["']? *:""", block[0] if block else bare))

@@ -336,7 +336,12 @@ class PageAccessTest extends ExampleFederation {
       String printed = run(0, "client explain --config ~north.yaml --job ~other.yaml");
       String review =
           "POST /v1/approvals/" + Sha256.hex(JobSpec.fromYaml(other).toJson()) + "/read";
-      assertThat(printed).startsWith(eve.ask(200, review).path("explanation").textValue());
+      JsonNode shown = eve.ask(200, review);
+      assertThat(printed).startsWith("Who asks").contains(shown.path("explanation").textValue());
+      for (String part : List.of("request", "leaves")) {
+        assertThat(printed)
+            .containsSubsequence(shown.required(part).valueStream().map(JsonNode::asText).toList());
+      }
     }
     eve.ask(409, at + "/approve");
     assertThat(eve.ask(200, at + "/read").path("summary").toString()).contains("cholesterol");

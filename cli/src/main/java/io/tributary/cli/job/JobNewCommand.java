@@ -40,7 +40,6 @@ final class JobNewCommand extends Verb {
 
   private static final String STUDY_HINT =
       """
-
       # Optional. The sites' stewards read purpose and reference first.
       # purpose: What this study is for
       # reference: ethics vote 114

@@ -20,9 +20,8 @@ final class StudyKeys {
   private static final Pattern DATASET = Pattern.compile("[a-z0-9][a-z0-9._-]{0,62}");
   private static final int MAX_TEXT_LENGTH = 2_000;
 
-  /** Control characters and changes of writing direction could hide words from a steward. */
-  private static final Pattern HIDING =
-      Pattern.compile("[\\p{Cc}\\x{202a}-\\x{202e}\\x{2066}-\\x{2069}]");
+  /** The soft hyphen, and the joiners that Persian and Indic words need. */
+  private static final Set<Integer> PARTS_OF_WORDS = Set.of(0xad, 0x200c, 0x200d);
 
   private StudyKeys() {}
 
@@ -41,10 +40,21 @@ final class StudyKeys {
     }
     String line = stated.replaceAll("[\\s\\v]+", " ").strip();
     Checks.range("the length of " + key, line.length(), 1, MAX_TEXT_LENGTH);
-    if (HIDING.matcher(line).find()) {
+    if (line.codePoints().anyMatch(StudyKeys::isHidden)) {
       throw new IllegalArgumentException(key + " has a control character: write plain text");
     }
     return line;
+  }
+
+  /**
+   * What a steward would not see. A character that is newer than this JVM must not make a stored
+   * job invalid.
+   */
+  private static boolean isHidden(int character) {
+    return character != '?'
+        && Character.isDefined(character)
+        && !PARTS_OF_WORDS.contains(character)
+        && OneLine.of(Character.toString(character)).equals("?");
   }
 
   /** Returns the names sorted, so that their order does not change the job's digest. */

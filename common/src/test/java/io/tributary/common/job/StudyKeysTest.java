@@ -55,6 +55,12 @@ class StudyKeysTest {
   }
 
   @Test
+  void questionMarksAndJoinersArePlainText() {
+    String text = "a" + Character.toString(0x200c) + "b?";
+    assertThat(StudyKeys.text("purpose", text)).isEqualTo(text);
+  }
+
+  @Test
   void aTextHasAtMostTwoThousandCharacters() {
     assertThat(StudyKeys.text("purpose", "x".repeat(2_000))).hasSize(2_000);
     assertThatThrownBy(() -> StudyKeys.text("purpose", "x".repeat(2_001)))

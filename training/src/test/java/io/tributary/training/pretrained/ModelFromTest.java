@@ -58,6 +58,18 @@ class ModelFromTest {
   }
 
   @Test
+  void theCohortOfAJobThatNamesItsSitesIsTheirNumber() throws IOException {
+    llama();
+    Path file =
+        Files.writeString(
+            directory.resolve("job.yaml"),
+            "{name: a, rounds: 3, model: {from: m}, sites: [x, y, z], dataset: notes, reference: 007}");
+    JobSpec job = JobFiles.read(file, () -> 9);
+    assertThat(List.of(job.round().cohort(), job.round().quorum())).containsExactly(3, 2);
+    assertThat(List.of(job.dataset(), job.reference())).containsExactly("notes", "007");
+  }
+
+  @Test
   void nameRoundsAndModelAreAWholeJobWhoseLayoutHasOnlyAdapters() throws IOException {
     llama();
     Path file =
