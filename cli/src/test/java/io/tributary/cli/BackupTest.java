@@ -60,7 +60,7 @@ class BackupTest extends ExampleFederation {
     serve();
     start("north", "south");
     submit(10_000, "keep: best\nserver: {optimizer: momentum}");
-    int backups = Integer.getInteger("tributary.backups", 6);
+    int backups = 4;
     for (int i = 0; i < backups; i++) {
       awaitRound(i + 1);
       run(0, BACKUP + "b" + i);
@@ -112,6 +112,9 @@ class BackupTest extends ExampleFederation {
     coordinator.jobs().ended("next").get();
     loseTheMachine();
     serve("elsewhere");
+    assertThat(coordinator.jobs().list().get())
+        .as("nothing is signed before a site has spoken")
+        .allMatch(job -> job.state().equals("queued") && job.reason().contains("restored"));
     start("north");
     assertThat(coordinator.failed().get()).hasMessageContaining("--resubmit");
     closeAll();

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.ssl.SslContext;
+import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -23,6 +24,8 @@ import io.tributary.common.wire.AdminHttp;
 import io.tributary.common.wire.Route;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.WireClient;
+import io.tributary.coordinator.internal.housekeeping.JobFetch;
+import io.tributary.coordinator.internal.housekeeping.ModelSource;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
@@ -44,6 +47,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -54,6 +58,7 @@ import java.util.function.LongConsumer;
 public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final int MAX_UPLOAD_QUESTIONS = 200;
+  private static final String FORBIDDEN = " (status 403)";
   private static final byte[] NOTHING = {};
 
   private final Path home; // on another machine: the person's directory
@@ -193,6 +198,39 @@ public final class AdminClient implements JobReader {
     return change(name, "stop");
   }
 
+  /** Deletes the files of an ended job. Its signed log, its scores and the audit stay. */
+  public JobDeletion delete(String name) {
+    return as(post(path(name) + "/delete", NOTHING), JobDeletion.class);
+  }
+
+  @Override
+  public JobView fetch(String name, Path out, BiConsumer<Long, Long> progress) throws IOException {
+    return new JobFetch(this, this::model, progress).into(out, name);
+  }
+
+  private ModelSource model(JobView job) {
+    return new ModelSource() {
+      @Override
+      public List<Part> parts() {
+        try {
+          return List.of(as(post(path(job.job()) + "/fetch", NOTHING), Part[].class));
+        } catch (UserErrorException e) {
+          if (e.getMessage().endsWith(FORBIDDEN)) {
+            return List.of();
+          }
+          throw e;
+        }
+      }
+
+      @Override
+      public byte[] piece(String name, long offset) {
+        return as(
+            post(path(job.job()) + "/files/" + offset, name.getBytes(StandardCharsets.UTF_8)),
+            byte[].class);
+      }
+    };
+  }
+
   /** Every site that is connected or ejected. */
   public List<SiteView> sites() {
     return List.of(as(get("/v1/sites"), SiteView[].class));
@@ -314,12 +352,15 @@ public final class AdminClient implements JobReader {
       return failed("the coordinator must upgrade Tributary: it does not know model.from");
     } else if (code == 404 && path.equals("/v1/links")) {
       return failed("the coordinator must upgrade Tributary: it makes no links for other machines");
+    } else if (code == 404 && path.matches("/v1/jobs/[^/]+/(fetch|delete)")) {
+      return failed(
+          "the coordinator must upgrade Tributary: it can neither send nor delete a job's files");
     } else if (code == 400 && message.contains("unknown key ")) { // this version has read the job
       return failed("the coordinator must upgrade Tributary, for it answers: " + message);
     }
     for (UserErrorException.Kind kind : UserErrorException.Kind.values()) {
       if (kind.name().equalsIgnoreCase(body.path("kind").asText()) && code < 500 && code != 401) {
-        return new UserErrorException(kind, code == 403 ? message + " (status 403)" : message);
+        return new UserErrorException(kind, code == 403 ? message + FORBIDDEN : message);
       }
     }
     return failed("the coordinator answers " + code + ": " + message);

@@ -22,6 +22,7 @@ import io.tributary.coordinator.job.RemoteSum;
 import io.tributary.coordinator.job.TestData;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.coordinator.store.EjectedSites;
 import io.tributary.coordinator.store.SpoolEncryption;
 import java.nio.file.Path;
@@ -207,7 +208,7 @@ public final class CoordinatorCore {
     this.ports = ports;
     EjectedSites ejected = new EjectedSites(home);
     connected = new ConnectedSites(ejected);
-    ClosedJobs closed = new ClosedJobs(ledger, limits, connected);
+    ClosedJobs closed = new ClosedJobs(ledger, limits, connected, new DeletedJobs(home));
     membership = new Membership(ledger, ejected);
     jobs =
         new ServedJobs(home, ledger, limits, pace, options, ports, connected, closed, membership);
@@ -273,6 +274,10 @@ public final class CoordinatorCore {
   /** Where sites are seen, ejected and readmitted. */
   Sites sites() {
     return sites;
+  }
+
+  ServedJobs servedJobs() {
+    return jobs;
   }
 
   /** Who is there now. */

@@ -28,6 +28,7 @@ import io.tributary.common.wire.WireServer;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.coordinator.internal.admin.AdminServer;
 import io.tributary.coordinator.internal.admin.ServedFederation;
+import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.Membership;
@@ -160,6 +161,7 @@ public final class CoordinatorServer implements AutoCloseable {
       audit.note(Audit.user(), "started");
       parts.push(() -> audit.note("coordinator", "stopped"));
       core.auditBy(audit);
+      new JobEraser(home.path(), ledger, audit).finishInterrupted();
       AdminServer api =
           part(
               new AdminServer(
@@ -184,6 +186,7 @@ public final class CoordinatorServer implements AutoCloseable {
                   audit,
                   clock));
       api.add(workbench.routes());
+      api.addHousekeeping(core.servedJobs(), workbench::releaseModel);
       admin = part(PageServer.start(home.path(), config.admin().port(), https, api));
       wire =
           part(
@@ -220,7 +223,9 @@ public final class CoordinatorServer implements AutoCloseable {
   private CompletableFuture<WireListener> admit(Caller caller, RestoreGuard restores) {
     Optional<UserErrorException> restored = restores.objection(caller);
     if (restored.isEmpty()) {
-      return core.admit(caller);
+      return core.admit(caller)
+          .thenCompose(
+              listener -> core.servedJobs().confirmedBy(caller.site()).thenApply(any -> listener));
     }
     core.fail(restored.get());
     return CompletableFuture.failedFuture(

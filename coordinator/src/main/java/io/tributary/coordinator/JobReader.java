@@ -1,12 +1,16 @@
 package io.tributary.coordinator;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.internal.housekeeping.JobFetch;
+import io.tributary.coordinator.internal.housekeeping.StoredModel;
 import io.tributary.coordinator.internal.views.HomeJobs;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.store.CoordinatorHome;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** Where one may ask about a home's jobs, whether a coordinator runs in it or not. */
 public interface JobReader {
@@ -30,5 +34,17 @@ public interface JobReader {
   /** The result of a completed analysis. */
   default JobResult result(String name) {
     return JobResults.of(job(name).job());
+  }
+
+  /**
+   * Makes a directory with a job's model, including its base model, or with its result. Digests are
+   * checked.
+   *
+   * @param out must not exist, or be empty
+   * @param progress hears how many bytes have arrived, and of how many
+   * @return the job as it stood
+   */
+  default JobView fetch(String name, Path out, BiConsumer<Long, Long> progress) throws IOException {
+    return new JobFetch(this, StoredModel::new, progress).into(out, name);
   }
 }

@@ -21,8 +21,10 @@ import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.training.jobs.JobChanges;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -51,10 +53,12 @@ final class JobCommand extends Noun {
         ListAll.class,
         Show.class,
         Report.class,
+        JobFetchCommand.class,
         Clone.class,
         Pause.class,
         Resume.class,
         Stop.class,
+        JobDeleteCommand.class,
         Status.class);
   }
 
@@ -71,7 +75,9 @@ final class JobCommand extends Noun {
       JobSpec spec = jobs().spec(status.job());
       boolean completed = status.state().equals("completed");
       Optional<JobResult> result =
-          completed && spec.analysis() != null
+          completed
+                  && spec.analysis() != null
+                  && !JobResults.isDeleted(jobs().job(status.job()).job())
               ? Optional.of(jobs().result(status.job()))
               : Optional.empty();
       Optional<String> warning =
@@ -388,7 +394,11 @@ final class JobCommand extends Noun {
       Map<String, String> changes = new LinkedHashMap<>();
       changes.put("name", name);
       if (fromHead) {
-        String head = jobs.job(source).job().modelDigest();
+        JobView from = jobs.job(source).job();
+        if (JobResults.isDeleted(from)) {
+          throw DeletedJobs.refusal(source);
+        }
+        String head = from.modelDigest();
         if (head == null) {
           throw new UserErrorException(
               Kind.FAILED,

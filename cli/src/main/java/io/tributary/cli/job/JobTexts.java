@@ -7,6 +7,7 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -56,7 +57,9 @@ final class JobTexts {
         job.runId(),
         job.submittedAt(),
         job.submittedBy() == null ? "" : " by " + job.submittedBy());
-    if (job.modelDigest() != null) {
+    if (JobResults.isDeleted(job)) {
+      out.printf("model %s, whose files were deleted%n", job.modelDigest());
+    } else if (job.modelDigest() != null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
     status(out, details.status(), objective, job.modelDigest());

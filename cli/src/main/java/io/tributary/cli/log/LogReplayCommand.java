@@ -11,6 +11,7 @@ import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.coordinator.store.LogReplay;
 import io.tributary.coordinator.store.LogReplay.Round.Outcome;
 import io.tributary.coordinator.store.SpoolEncryption;
@@ -100,6 +101,9 @@ final class LogReplayCommand extends Verb {
   private int replay(
       Ledger ledger, StatementVerifier verifier, SpoolEncryption encryption, Path room) {
     JobRow run = origin.onlyRun(ledger);
+    if (new DeletedJobs(origin.home()).contains(run)) {
+      throw DeletedJobs.refusal(run.name());
+    }
     // Unsigned digests prove nothing.
     SignedLog.of(ledger, run).check(verifier, SignedLog.IGNORED);
     List<LogReplay.Round> rounds =

@@ -16,7 +16,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -153,9 +155,7 @@ public final class ImportedModels {
 
   private ModelDirectory keep(ModelDirectory head) {
     ModelDescription description = head.description();
-    Path kept =
-        directory.resolve(
-            description.run() + "-" + description.digest().substring(0, NAMED_DIGITS));
+    Path kept = keptAs(description);
     try {
       NewModelDirectory.keep(kept, head);
       return new ModelDirectory(kept);
@@ -189,5 +189,34 @@ public final class ImportedModels {
   public void take(ModelDirectory model) {
     var unused =
         among(directories(directory), model.description().digest()).orElseGet(() -> keep(model));
+  }
+
+  private Path keptAs(ModelDescription description) {
+    return directory.resolve(
+        description.run() + "-" + description.digest().substring(0, NAMED_DIGITS));
+  }
+
+  /**
+   * The directories that the coordinator has made for a job to start from, or of its checkpoints,
+   * each with the digest of its weights. Those that an operator has imported are not among them.
+   */
+  public Map<Path, String> madeFor(JobSpec job) {
+    Map<Path, String> made = new TreeMap<>();
+    String initial = job.model().initialWeights();
+    for (Path each : directories(directory)) {
+      ModelDescription model;
+      try {
+        model = new ModelDirectory(each).description();
+      } catch (UserErrorException e) {
+        continue; // nothing says whose it is
+      }
+      boolean startsFromIt = model.digest().equals(initial);
+      if (each.equals(keptAs(model))
+          ? startsFromIt || model.run().equals(job.name())
+          : startsFromIt && each.equals(new UploadedWeights(home).directory(job))) {
+        made.put(each, model.digest());
+      }
+    }
+    return made;
   }
 }

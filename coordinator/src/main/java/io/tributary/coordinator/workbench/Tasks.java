@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -155,5 +156,16 @@ final class Tasks implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     keepNewest(0, any -> true);
+  }
+
+  /** Discards the tasks of these purposes with their files, unless one of them is at work. */
+  synchronized boolean discardAll(Set<String> purposes) {
+    Predicate<Task> meant =
+        task -> purposes.contains(task.view().id().substring(0, task.view().id().lastIndexOf('.')));
+    if (tasks.values().stream().anyMatch(meant.and(Task::isWorking))) {
+      return false;
+    }
+    keepNewest(0, meant);
+    return true;
   }
 }

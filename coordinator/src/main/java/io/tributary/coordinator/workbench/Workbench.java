@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -137,6 +138,19 @@ public final class Workbench implements AutoCloseable {
                 call.name(), home.toString(), root.toString(), product == Product.TABLES)
             : new Order.Export(
                 call.name() + "-" + product, Objects.requireNonNull(job.models()), offer.format()));
+  }
+
+  /** Deletes the exports of a job. Refuses while its model is being exported or tried. */
+  public void releaseModel(String job) {
+    Set<String> purposes = new HashSet<>(Set.of(job + "-try"));
+    for (Product product : Product.values()) {
+      purposes.add(job + "-" + product);
+    }
+    if (!tasks.discardAll(purposes)) {
+      throw UserErrorException.refused(
+          "somebody exports or tries job %s on the page, so nothing was deleted: try again when that has ended"
+              .formatted(job));
+    }
   }
 
   private Answer tryModel(Route.Call call) throws IOException {

@@ -11,6 +11,7 @@ import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
@@ -84,5 +85,18 @@ class TasksTest {
     Files.createDirectories(directory.resolve("tasks/old"));
     new Tasks(directory.resolve("tasks")).close();
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aJobsTasksAreDiscardedOnlyWhenNoneWorks() throws Exception {
+    try (Tasks tasks = new Tasks(directory.resolve("tasks"))) {
+      tasks.workBy((order, place, progress) -> new LinkedBlockingQueue<>().take());
+      Task export = start(tasks);
+      assertThat(tasks.discardAll(Set.of("b"))).isTrue();
+      assertThat(tasks.discardAll(Set.of("a"))).isFalse();
+      export.cancel();
+      assertThat(tasks.discardAll(Set.of("a"))).isTrue();
+      assertThatThrownBy(() -> tasks.find(ADA, export.view().id())).hasMessageContaining("expired");
+    }
   }
 }

@@ -20,6 +20,7 @@ import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.SiteView;
+import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
@@ -30,7 +31,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,11 +82,13 @@ final class AdminApi {
   private final Sites sites;
   private final AdminServer.Books books;
   private final HomeBases bases;
+  private final AwaitedUploads awaited;
   private final UploadedWeights uploads;
   private final Map<BaseModel, CompletableFuture<HomeBases.Upload>> settling =
       new ConcurrentHashMap<>();
 
-  AdminApi(Jobs jobs, Sites sites, AdminServer.Books books) {
+  AdminApi(Jobs jobs, Sites sites, AdminServer.Books books, AwaitedUploads awaited) {
+    this.awaited = awaited;
     this.jobs = jobs;
     this.sites = sites;
     this.books = books;
@@ -123,8 +125,7 @@ final class AdminApi {
             Role.STEWARD),
         Route.action("/v1/bases", call -> settle(base(call.body())), operator),
         Route.upload("/v1/bases/NAME/bytes/N", this::append, operator),
-        Route.action(
-            "/v1/weights", call -> Answer.of(200, uploads.settle(job(call.body()))), operator),
+        Route.action("/v1/weights", call -> settleWeights(job(call.body())), operator),
         Route.upload("/v1/weights/NAME/bytes/N", this::appendWeights, operator),
         Route.action("/v1/check", call -> check(job(call.body())), operator),
         Route.look("/v1/sites", call -> seen(sites.list()), watchers),
@@ -192,7 +193,7 @@ final class AdminApi {
     }
     try (FileChannel file =
         FileChannel.open(
-            new ModelDirectory(Path.of(job.modelDirectory())).weightsFile(job.modelDigest()))) {
+            new ModelDirectory(JobResults.directory(job)).weightsFile(job.modelDigest()))) {
       return Answer.of(
           200,
           Channels.newInputStream(file.position(Math.min(offset, file.size())))
@@ -224,6 +225,11 @@ final class AdminApi {
         body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1), BaseModel.class, "the base model");
   }
 
+  private Answer settleWeights(JobSpec job) {
+    JobEraser.startingPoints(job).forEach(awaited::add);
+    return Answer.of(200, uploads.settle(job));
+  }
+
   private Answer appendWeights(Route.Call call) throws IOException {
     return Answer.of(200, uploads.append(call.name(), call.number(), call.body().readAllBytes()));
   }
@@ -237,6 +243,7 @@ final class AdminApi {
    * same work.
    */
   private Answer settle(BaseModel base) {
+    awaited.add(base.digest());
     CompletableFuture<HomeBases.Upload> work =
         settling.computeIfAbsent(
             base, any -> CompletableFuture.supplyAsync(() -> bases.settle(base)));
@@ -253,6 +260,7 @@ final class AdminApi {
   private Answer submit(Visitor asker, JobSpec job) {
     return done(
             jobs.submit(job, asker.who())
+                .whenComplete((view, refusal) -> awaited.submitted(job))
                 .thenApply(
                     view -> {
                       books
@@ -291,7 +299,7 @@ final class AdminApi {
   }
 
   /** Nothing when the answer does not come in time. */
-  private static Optional<Answer> done(CompletableFuture<?> answer, long timeoutMillis, int code) {
+  static Optional<Answer> done(CompletableFuture<?> answer, long timeoutMillis, int code) {
     try {
       return Optional.of(Answer.of(code, answer.get(timeoutMillis, TimeUnit.MILLISECONDS)));
     } catch (TimeoutException e) {

@@ -22,6 +22,7 @@ import io.tributary.coordinator.internal.reports.ComparedJobs;
 import io.tributary.coordinator.internal.reports.JobFigures;
 import io.tributary.coordinator.internal.reports.JobOverview;
 import io.tributary.coordinator.internal.reports.LiveSheet;
+import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
@@ -43,6 +44,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,6 +67,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
 
   private final Jobs jobs;
   private final Books books;
+  private final AwaitedUploads awaited = new AwaitedUploads();
   private final List<Route> pageRoutes;
   private final List<Route> api;
   private final ExecutorService remote =
@@ -88,7 +91,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
       BooleanSupplier ready,
       Books books) {
     this.books = books;
-    this.api = new AdminApi(jobs, sites, books).routes();
+    this.api = new ArrayList<>(new AdminApi(jobs, sites, books, awaited).routes());
     this.pageRoutes = new ArrayList<>(api);
     this.jobs = jobs;
     this.sites = sites;
@@ -246,6 +249,17 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
           new Sheet.Text("Job " + wanted, ConfigReader.toYaml(PageServer.soon(jobs.spec(wanted)))));
     }
     return new Sheet(sections);
+  }
+
+  /**
+   * Adds the routes that fetch and delete jobs, before the page starts.
+   *
+   * @param releaseExports is given a job's name before its deletion, and may refuse
+   */
+  public void addHousekeeping(ServedJobs served, Consumer<String> releaseExports) {
+    List<Route> routes = new HousekeepingApi(served, books, awaited, releaseExports).routes();
+    api.addAll(routes);
+    pageRoutes.addAll(routes);
   }
 
   /** Adds routes of the page alone, before it starts. */

@@ -95,6 +95,7 @@ final class HomeCopy {
             copy.resolve(name),
             file -> name.equals("ejected") || !file.toString().endsWith(".part"));
       }
+      new UnconfirmedJobs(copy, ledger).markAll();
       for (Path mark : deletions) {
         files.copyTree(mark, inCopy(mark), trash -> false);
       }

@@ -87,7 +87,9 @@ public final class Successors {
         row.jobDigest().hex(),
         "reason",
         "in place of " + before.runId());
-    if (ledger.addJob(row) && before.state() == JobState.PAUSED) {
+    boolean unusedAdded = ledger.addJob(row);
+    ledger.submitter(before.runId()).ifPresent(who -> ledger.keepSubmitter(runId, who));
+    if (before.state() == JobState.PAUSED) {
       ledger.setJobState(runId, JobState.PAUSED, before.reason());
     }
   }

@@ -23,6 +23,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.DeletedJobs;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -94,12 +95,18 @@ public final class JobReport {
                             + digest
                             + ".")
                 .orElse("THE SIGNED LOG DOES NOT VERIFY.");
-    last.ifPresent(
-        record ->
-            sections.addAll(
-                JobResults.report(
-                        CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
-                    .report(evidence)));
+    if (new DeletedJobs(home).contains(row)) {
+      sections.add(
+          new Sheet.Prose(
+              "No result", Look.PLAIN, List.of("The files of this job were deleted.", evidence)));
+    } else {
+      last.ifPresent(
+          record ->
+              sections.addAll(
+                  JobResults.report(
+                          CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
+                      .report(evidence)));
+    }
     sections.addAll(
         List.of(
             figures.settings(history),

@@ -168,6 +168,13 @@ public final class LiveSheet {
 
   /** A completed job's result, or the warnings of its model. */
   private List<Section> conclusion(JobView view) {
+    if (JobResults.isDeleted(view)) {
+      return List.of(
+          new Sheet.Prose(
+              "Deleted",
+              Look.PLAIN,
+              List.of("The files of this job were deleted. Its scores and its signed log stay.")));
+    }
     if (!view.state().equals("completed")) {
       return List.of();
     }

@@ -25,6 +25,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.NewestMap;
+import io.tributary.coordinator.store.DeletedJobs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -63,6 +64,7 @@ public final class ClosedJobs {
 
   private final Map<String, Finished> finished = new NewestMap<>(MAX_ANNOUNCED);
   private final int pieceBytes;
+  private final DeletedJobs deleted;
   private final Ledger ledger;
   private final LedgerAnswers answers;
   private final ConnectedSites sites;
@@ -71,7 +73,8 @@ public final class ClosedJobs {
 
   private final Map<SiteName, Envelope> untold = new NewestMap<>(MAX_UNTOLD);
 
-  public ClosedJobs(Ledger ledger, WireLimits limits, ConnectedSites sites) {
+  public ClosedJobs(Ledger ledger, WireLimits limits, ConnectedSites sites, DeletedJobs deleted) {
+    this.deleted = deleted;
     this.ledger = ledger;
     this.pieceBytes = limits.maxControlFrameBytes() / PIECES_A_FRAME;
     this.answers = new LedgerAnswers(ledger, limits);
@@ -94,6 +97,11 @@ public final class ClosedJobs {
     return announced;
   }
 
+  /** A job's model is gone, so sites are no longer invited to ask for it. */
+  void modelDeleted() {
+    announcedOf = -1;
+  }
+
   private Optional<Envelope> newestEntry(JobRow job) {
     return ledger
         .head(job.runId())
@@ -104,7 +112,8 @@ public final class ClosedJobs {
                     .setLogEntries(
                         entry.getLogEntries().toBuilder()
                             .setEnded(true)
-                            .setCompleted(job.state() == JobState.COMPLETED))
+                            .setCompleted(
+                                job.state() == JobState.COMPLETED && !deleted.contains(job)))
                     .build());
   }
 
@@ -241,7 +250,7 @@ public final class ClosedJobs {
    */
   void tellEnded(SortedSet<SiteName> toSites, Envelope jobEnded) {
     for (SiteName site : toSites) {
-      if (sites.send(site, jobEnded)) {
+      if (sites.send(site, withoutDeletedModel(jobEnded))) {
         untold.remove(site);
       } else {
         untold.put(site, jobEnded);
@@ -257,8 +266,15 @@ public final class ClosedJobs {
   /** A site is back: it is told of the end that it missed. */
   void connected(SiteName site) {
     Envelope missed = untold.remove(site);
-    if (missed != null && !sites.send(site, missed)) {
+    if (missed != null && !sites.send(site, withoutDeletedModel(missed))) {
       untold.put(site, missed);
     }
+  }
+
+  private Envelope withoutDeletedModel(Envelope end) {
+    return end.getFarewell().hasModel()
+            && ledger.job(end.getFarewell().getRunId()).filter(deleted::contains).isPresent()
+        ? end.toBuilder().setFarewell(end.getFarewell().toBuilder().clearModel()).build()
+        : end;
   }
 }

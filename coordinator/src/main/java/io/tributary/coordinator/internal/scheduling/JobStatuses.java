@@ -64,6 +64,10 @@ final class JobStatuses {
     summaries.put(row.runId(), summary);
   }
 
+  void forgetSummary(JobRow row) {
+    summaries.remove(row.runId());
+  }
+
   /** Empty until the job has ended. */
   Optional<JobSummary> summary(JobRow row) {
     return row.shownState().isEnded()

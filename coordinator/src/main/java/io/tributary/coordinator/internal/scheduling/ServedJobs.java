@@ -14,6 +14,7 @@ import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
@@ -21,6 +22,8 @@ import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
+import io.tributary.coordinator.internal.backup.UnconfirmedJobs;
+import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
@@ -73,11 +76,13 @@ public final class ServedJobs implements Jobs {
   private final JobViews views;
   private final ActiveJobs active;
   private final JobStores stores;
+  private final UnconfirmedJobs unconfirmed;
   private final JobStatuses statuses;
   private final Map<String, Asked> asked = new HashMap<>();
   private final Set<String> retried = new HashSet<>(); // stranded runs that were resumed
 
   private final Map<String, CompletableFuture<JobSummary>> ends = new HashMap<>();
+  private final Map<String, CompletableFuture<Void>> clearing = new HashMap<>();
   private CompletableFuture<Void> idle = new CompletableFuture<>();
   public final CompletableFuture<Throwable> failed = new CompletableFuture<>();
   private boolean suspending;
@@ -102,6 +107,7 @@ public final class ServedJobs implements Jobs {
     this.ports = ports;
     this.sites = sites;
     this.closed = closed;
+    this.unconfirmed = new UnconfirmedJobs(home, ledger);
     this.views = new JobViews(ledger, home, states(asked));
     BaseSender bases = new BaseSender(home, limits, ports, sites);
     this.active =
@@ -284,6 +290,8 @@ public final class ServedJobs implements Jobs {
 
   /** Goes on with every job that ran when the last process ended, then starts queued ones. */
   public void start() {
+    unconfirmed.holdBack();
+    views.changed();
     List<JobRow> all = ledger.jobs();
     if (!all.isEmpty() && all.stream().allMatch(row -> row.state().isEnded())) {
       // Whether its sites were told before this process began is not known.
@@ -314,6 +322,9 @@ public final class ServedJobs implements Jobs {
           || active.slotsTaken() >= options.maxRunningJobs()
           || active.count() >= ActiveJobs.MAX_JOBS) {
         return;
+      }
+      if (unconfirmed.holds(row)) {
+        continue;
       }
       ledger.setJobState(row.runId(), JobState.RUNNING, "");
       takeUp(row.in(JobState.RUNNING, ""));
@@ -472,9 +483,12 @@ public final class ServedJobs implements Jobs {
   }
 
   private void clearAway(JobRow row) {
+    CompletableFuture<Void> erased = stores.eraseSpools(row);
+    clearing.put(row.runId(), erased);
     onOwner(
-        stores.eraseSpools(row),
+        erased,
         (nothing, broken) -> {
+          clearing.remove(row.runId(), erased);
           if (broken != null) {
             LOG.warn("job={} its spools were not cleared away", row.name(), broken);
           }
@@ -513,6 +527,10 @@ public final class ServedJobs implements Jobs {
       startQueued();
     } else if (row.state() == JobState.RUNNING) {
       active.askAgain(row);
+    } else if (unconfirmed.holds(row)) {
+      unconfirmed.release(row);
+      views.changed();
+      startQueued();
     }
     return row(row.runId());
   }
@@ -553,6 +571,54 @@ public final class ServedJobs implements Jobs {
         .summary(row)
         .map(CompletableFuture::completedFuture)
         .orElseGet(() -> ends.computeIfAbsent(row.runId(), runId -> new CompletableFuture<>()));
+  }
+
+  /**
+   * Lets an ended job's files be taken away, on the owner's thread. A stranded job is stopped for
+   * good first.
+   */
+  public <T> CompletableFuture<T> retire(String name, Function<JobRow, T> removal) {
+    return OwnerThread.ask(
+        ports.owner(),
+        () -> {
+          requireServing();
+          JobRow row = views.named(name);
+          JobEraser.requireEnded(row);
+          CompletableFuture<?> filesClosed = CompletableFuture.completedFuture(null);
+          if (active.find(row.runId()).isPresent()) {
+            filesClosed = ends.computeIfAbsent(row.runId(), runId -> new CompletableFuture<>());
+          } else if (row.isStranded()) {
+            end(row);
+          }
+          return filesClosed
+              .thenCompose(
+                  any ->
+                      clearing
+                          .getOrDefault(row.runId(), CompletableFuture.completedFuture(null))
+                          .exceptionally(logged -> null))
+              .thenCompose(
+                  any ->
+                      ask(
+                          () -> {
+                            views.changed();
+                            statuses.forgetSummary(row);
+                            closed.modelDeleted();
+                            return removal.apply(row(row.runId()));
+                          }));
+        });
+  }
+
+  /** A site has connected that knows no more than the ledger. */
+  public CompletableFuture<Boolean> confirmedBy(SiteName site) {
+    return ask(
+        () -> {
+          boolean freed = unconfirmed.confirmBy(site);
+          if (freed) {
+            views.changed();
+            startQueued();
+          }
+          return freed;
+        });
   }
 
   // ---- the whole queue ----

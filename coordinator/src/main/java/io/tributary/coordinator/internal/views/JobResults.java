@@ -6,6 +6,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.store.DeletedJobs;
 import java.nio.file.Path;
 
 /** Reads the result of a completed analysis from its model directory. */
@@ -17,7 +18,7 @@ public final class JobResults {
       throw UserErrorException.refused(
           "job " + job.job() + " is " + job.state() + ": only a completed analysis has a result");
     }
-    AnalysisReport report = report(Path.of(job.modelDirectory()), job.modelDigest());
+    AnalysisReport report = report(directory(job), job.modelDigest());
     return new JobResult(Json.fields(report.result()), report.text());
   }
 
@@ -35,5 +36,23 @@ public final class JobResults {
             () ->
                 UserErrorException.refused(
                     "the job is no analysis: `tributary job show` has its scores"));
+  }
+
+  /** Whether the job had a model, and its files were deleted. */
+  public static boolean isDeleted(JobView job) {
+    return job.modelDigest() != null && job.modelDirectory() == null;
+  }
+
+  /** The directory of a job's model or result; fails with the reason if there is none. */
+  public static Path directory(JobView job) {
+    if (isDeleted(job)) {
+      throw DeletedJobs.refusal(job.job());
+    }
+    if (job.modelDigest() == null) {
+      throw UserErrorException.failed(
+          "job %s is %s and has no model yet: see `tributary job show %1$s`"
+              .formatted(job.job(), job.state()));
+    }
+    return Path.of(job.modelDirectory());
   }
 }

@@ -18,6 +18,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.DeletedJobs;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -94,11 +95,11 @@ public final class JobViews {
         row.name(),
         row.runId(),
         states.apply(row),
-        row.reason().isEmpty() ? null : row.reason(),
+        reason(row),
         head.map(ModelRow::round).orElse(0),
         row.spec().rounds(),
         keptDigest(row, head),
-        head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
+        modelDirectory(row, head),
         row.submittedAt().truncatedTo(ChronoUnit.SECONDS).toString(),
         row.spec().analysis() == null ? null : true,
         ledger.submitter(row.runId()).orElse(null),
@@ -116,6 +117,23 @@ public final class JobViews {
       endedSites.clear();
     }
     return endedSites.computeIfAbsent(row.runId(), any -> JobSites.of(ledger, row));
+  }
+
+  private boolean isDeleted(JobRow row) {
+    return row.state().isEnded() && new DeletedJobs(home).contains(row);
+  }
+
+  private String reason(JobRow row) {
+    if (isDeleted(row)) {
+      return (row.reason().isEmpty() ? "" : row.reason() + "; ") + "its files were deleted";
+    }
+    return row.reason().isEmpty() ? null : row.reason();
+  }
+
+  private String modelDirectory(JobRow row, Optional<ModelRow> head) {
+    return head.isEmpty() || isDeleted(row)
+        ? null
+        : CoordinatorHome.job(home, row.name()).models().toString();
   }
 
   /** Of the model that the job's directory describes; null if there is none. */
@@ -232,7 +250,7 @@ public final class JobViews {
         last == null ? null : records.get(0).heldOut().loss(),
         last == null ? null : last.loss(),
         keptDigest(row, head),
-        head.map(model -> CoordinatorHome.job(home, row.name()).models().toString()).orElse(null),
+        modelDirectory(row, head),
         0,
         0,
         0,

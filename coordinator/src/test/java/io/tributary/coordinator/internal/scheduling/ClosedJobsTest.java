@@ -25,7 +25,9 @@ import io.tributary.coordinator.ledger.MemoryLedger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.coordinator.store.EjectedSites;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
@@ -35,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ClosedJobsTest {
   private static final SiteName NORTH = new SiteName("north");
@@ -47,7 +50,10 @@ class ClosedJobsTest {
   private final MemoryLedger ledger = new MemoryLedger();
   private final ClosedJobs closed =
       new ClosedJobs(
-          ledger, WireLimits.DEFAULT, new ConnectedSites(new EjectedSites(Path.of("no-home"))));
+          ledger,
+          WireLimits.DEFAULT,
+          new ConnectedSites(new EjectedSites(Path.of("no-home"))),
+          new DeletedJobs(Path.of("no-home")));
 
   private static SignedStatement statement(String body) {
     return SignedStatement.newBuilder().setBody(ByteString.copyFromUtf8(body)).build();
@@ -209,5 +215,21 @@ class ClosedJobsTest {
               assertThat(message.getLogEntries().getRunId()).isEqualTo(RUN);
               assertThat(message.getLogEntries().getEntriesList()).containsExactly(ENTRY);
             });
+  }
+
+  @Test
+  void aSiteThatWasAwayGetsTheLogOfADeletedJobButIsNotOfferedItsModel(@TempDir Path home)
+      throws IOException {
+    DeletedJobs deleted = new DeletedJobs(home);
+    ClosedJobs jobs =
+        new ClosedJobs(
+            ledger, WireLimits.DEFAULT, new ConnectedSites(new EjectedSites(home)), deleted);
+    ledger.setJobState(RUN, JobState.COMPLETED, "");
+    var before = jobs.newestEntries().get(0).getLogEntries();
+    assertThat(before.getCompleted()).isTrue();
+    deleted.add(ledger.job(RUN).orElseThrow());
+    jobs.modelDeleted();
+    assertThat(jobs.newestEntries().get(0).getLogEntries())
+        .isEqualTo(before.toBuilder().setCompleted(false).build());
   }
 }

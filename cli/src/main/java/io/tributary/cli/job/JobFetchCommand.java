@@ -1,0 +1,100 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.options.NewOutput;
+import io.tributary.cli.progress.Counted;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.store.Json;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.housekeeping.JobFetch;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code job fetch}. */
+@NullMarked
+@Command(
+    name = "fetch",
+    description = {
+      "Copy a job's model or result into a directory on this machine.",
+      "A model comes with its base model and tokenizer, and all digests are checked."
+    },
+    footer = {
+      "",
+      "Example:",
+      "  tributary job fetch first-job --coordinator fed.example.org --out model"
+    })
+final class JobFetchCommand extends JobCommand.OneJob {
+  private static final long MEGABYTE = 1_000_000;
+
+  @Option(
+      names = "--out",
+      paramLabel = "DIR",
+      description = "The directory to make; never overwritten. Default: the job's name.")
+  private @Nullable Path out;
+
+  @Override
+  public Integer call() {
+    JobReader jobs = jobs();
+    JobSpec spec = jobs.spec(name);
+    Path directory = out == null ? Path.of(spec.name()) : out;
+    Counted progress = new Counted();
+    progress.at("fetches the model", 0, 0);
+    LiveLine.show(progress);
+    JobView job =
+        NewOutput.write(
+            directory,
+            () ->
+                jobs.fetch(
+                    name,
+                    directory,
+                    (done, total) ->
+                        progress.at("fetches the model: MB", done / MEGABYTE, total / MEGABYTE)));
+    LiveLine.finish();
+    Map<String, Object> json = Json.fields(job);
+    json.put("directory", directory.toAbsolutePath().toString());
+    return output.print(json, text -> describe(text, job, spec, directory));
+  }
+
+  private static void describe(PrintWriter text, JobView job, JobSpec spec, Path directory) {
+    if (spec.asksStatistics() || spec.analysis() != null) {
+      text.printf(
+          "The result of job %s is in %s, and with all digits in %s.%n",
+          job.job(), directory.resolve(JobFetch.RESULT_TEXT), JobFetch.RESULT_JSON);
+    } else {
+      text.printf(
+          "The model of job %s after round %s is in %s. Its SHA-256 is %s.%n",
+          job.job(),
+          new ModelDirectory(directory).description().round(),
+          directory,
+          job.modelDigest());
+    }
+    if (!job.state().equals("completed")) {
+      text.println("The job is " + job.state() + ", so this is its newest checkpoint.");
+    }
+    if (!Files.exists(directory.resolve(ModelDirectory.DESCRIPTION_FILE))) {
+      return;
+    }
+    if (spec.modelConfig() instanceof TextModelConfig model
+        && model.base() == null
+        && !model.tokenizer().equals(TextModelConfig.BYTES)
+        && !Files.exists(directory.resolve(ModelDirectory.TOKENIZER_FILE))) {
+      text.println(
+          "Only the sites have its tokenizer: copy their tokenizer.json into that directory.");
+    }
+    List<String> uses = NextSteps.afterSimulation(spec, directory);
+    if (uses.isEmpty()) {
+      text.println("It lacks what each site keeps for itself: use finished/ in a site's home.");
+    }
+    uses.forEach(text::println);
+  }
+}

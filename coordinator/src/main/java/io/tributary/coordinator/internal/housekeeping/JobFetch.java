@@ -1,0 +1,172 @@
+package io.tributary.coordinator.internal.housekeeping;
+
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
+import io.tributary.common.store.NewTarget;
+import io.tributary.common.store.Sha256;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.JobResult;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.job.RoundRecord;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/** Makes a directory with a job's model or result. It appears whole and checked, or not at all. */
+public final class JobFetch {
+  /** The figures of an analysis or of statistics. */
+  public static final String RESULT_JSON = "result.json";
+
+  /** The same as tables for people. */
+  public static final String RESULT_TEXT = "result.txt";
+
+  private static final int TRIES_OF_A_PIECE = 3;
+
+  private final JobReader jobs;
+  private final Function<JobView, ModelSource> sources;
+  private final BiConsumer<Long, Long> progress;
+  private long done;
+
+  /** See {@link JobReader#fetch}. */
+  public JobFetch(
+      JobReader jobs, Function<JobView, ModelSource> sources, BiConsumer<Long, Long> progress) {
+    this.jobs = jobs;
+    this.sources = sources;
+    this.progress = progress;
+  }
+
+  /** Returns the job as it stood. */
+  public JobView into(Path out, String name) throws IOException {
+    NewTarget.requireFreeDirectory(out);
+    JobDetails details = jobs.job(name);
+    JobView job = details.job();
+    JobSpec spec = jobs.spec(name);
+    if ((spec.asksStatistics() || spec.analysis() != null) && !job.state().equals("completed")) {
+      throw UserErrorException.refused(
+          "job %s is %s, and only a completed one has a result: see `tributary job show %1$s`"
+              .formatted(job.job(), job.state()));
+    }
+    NewTarget.directory(
+        out,
+        unfinished -> {
+          if (spec.asksStatistics()) {
+            RoundRecord.HeldOut found = statistics(details);
+            writeResult(unfinished, found.statistics(), found.statisticsText());
+          } else if (spec.analysis() != null) {
+            JobResult result = jobs.result(name);
+            writeResult(unfinished, result.analysis(), result.text());
+            boolean unusedAllowed = copyModel(job, unfinished);
+          } else if (!copyModel(job, unfinished)) {
+            throw UserErrorException.refused(
+                "only an operator may fetch a model: ask one (status 403)");
+          }
+        });
+    return job;
+  }
+
+  private static RoundRecord.HeldOut statistics(JobDetails job) {
+    return job.status().history().stream()
+        .map(RoundRecord::heldOut)
+        .filter(each -> each != null && each.statistics() != null)
+        .findFirst()
+        .orElseThrow(
+            () ->
+                UserErrorException.failed(
+                    "no site has given statistics: see `tributary job show "
+                        + job.job().job()
+                        + "`"));
+  }
+
+  private static void writeResult(Path directory, Object figures, String text) throws IOException {
+    DurableFiles.write(
+        directory.resolve(RESULT_JSON), (Json.of(figures) + "\n").getBytes(StandardCharsets.UTF_8));
+    DurableFiles.write(
+        directory.resolve(RESULT_TEXT),
+        (OneLine.ofEach(text) + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** False if the caller's role gets no models. */
+  private boolean copyModel(JobView job, Path directory) throws IOException {
+    try {
+      ModelSource source = sources.apply(job);
+      List<ModelSource.Part> parts = source.parts();
+      long total = parts.stream().mapToLong(ModelSource.Part::bytes).sum();
+      long free = Files.getFileStore(directory).getUsableSpace();
+      if (free < total) {
+        throw new IOException("%s bytes are needed and %s are free".formatted(total, free));
+      }
+      for (ModelSource.Part part : parts) {
+        copy(source, part, directory, total);
+      }
+      if (!parts.isEmpty()
+          && !new ModelDirectory(directory).description().digest().equals(job.modelDigest())) {
+        throw UserErrorException.failed(
+            "the coordinator's model.json does not name the model %s of its ledger: start the coordinator again, or restore that file"
+                .formatted(job.modelDigest()));
+      }
+      return !parts.isEmpty();
+    } catch (UserErrorException e) {
+      if (job.modelDigest() != null
+          && !job.modelDigest().equals(jobs.job(job.job()).job().modelDigest())) {
+        throw UserErrorException.refused(
+            "job %s has replaced its checkpoint meanwhile: wait for its end, or run `tributary job pause %1$s` first"
+                .formatted(job.job()),
+            e);
+      }
+      throw e;
+    }
+  }
+
+  private void copy(ModelSource source, ModelSource.Part part, Path directory, long total)
+      throws IOException {
+    if (!ModelSource.isPart(part.name())) {
+      throw UserErrorException.failed(
+          "the coordinator offers a file %s that this version does not know: upgrade Tributary here"
+              .formatted(OneLine.of(part.name())));
+    }
+    MessageDigest sha256 = Sha256.begin();
+    DurableFiles.write(
+        directory.resolve(part.name()),
+        out -> {
+          for (long at = 0; at < part.bytes(); ) {
+            byte[] piece = piece(source, part, at);
+            if (piece.length == 0) {
+              break;
+            }
+            out.write(piece);
+            sha256.update(piece);
+            at += piece.length;
+            done += piece.length;
+            progress.accept(done, total);
+          }
+        });
+    if (!Sha256.hex(sha256).equals(part.sha256())) {
+      throw UserErrorException.failed(
+          "%s does not have its SHA-256, so nothing was kept: put the coordinator's file back from a backup"
+              .formatted(part.name()));
+    }
+  }
+
+  /** One lost connection among thousands does not cost the whole download. */
+  private static byte[] piece(ModelSource source, ModelSource.Part part, long offset) {
+    for (int tries = 1; ; tries++) {
+      try {
+        return source.piece(part.name(), offset);
+      } catch (UserErrorException e) {
+        if (tries == TRIES_OF_A_PIECE || e.kind() != UserErrorException.Kind.FAILED) {
+          throw e;
+        }
+      }
+    }
+  }
+}
