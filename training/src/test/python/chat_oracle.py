@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import json
 import sys
+from datetime import date
 from importlib.metadata import distribution
 from pathlib import Path
 from typing import Any
 
 import torch
+from huggingface_hub import hf_hub_download
 from jinja2 import TemplateError
 from tokenizers import Regex, Tokenizer, decoders, models, normalizers, processors
 from tokenizers import pre_tokenizers as split
@@ -47,6 +49,12 @@ HEADERS = [
     "<|start_header_id|>",
     "<|end_header_id|>",
 ]
+DEEPSEEK = [
+    f"<\uff5c{name}\uff5c>"
+    for name in ("begin▁of▁sentence", "end▁of▁sentence", "User", "Assistant")
+]
+REASONING = ["qwen3_thinking_2507", "deepseek_r1_distill", "smollm3"]
+TODAY = date(2024, 7, 26).strftime
 BANDS = {
     "rope_type": "llama3",
     "rope_theta": 500.0,
@@ -65,9 +73,19 @@ MODELS: dict[str, tuple[str, dict[str, Any], list[str]]] = {
     ),
     "qwen2_5": ("qwen2", {}, CHAT_ML),
     "qwen3": ("qwen3", {"head_dim": 32, "tie_word_embeddings": True}, CHAT_ML),
+    "qwen3_thinking_2507": ("qwen3", {"head_dim": 32}, CHAT_ML),
+    "deepseek_r1_distill": ("qwen2", {}, DEEPSEEK),
+    "smollm3": ("llama", {}, CHAT_ML),
     "mistral": ("llama", {}, ["<s>", "</s>"]),
     "gemma3": ("llama", {}, ["<bos>", "<eos>", "<start_of_turn>", "<end_of_turn>"]),
 }
+
+
+def published(name: str) -> str:
+    if name.startswith("smollm3"):  # not in trl, and it marks the answers itself
+        file = hf_hub_download("HuggingFaceTB/SmolLM3-3B", "chat_template.jinja")
+        return Path(file).read_text()
+    return (TEMPLATES / f"{name}.jinja").read_text()
 
 
 def untrained(name: str) -> Tokenizer:
@@ -112,7 +130,7 @@ def tokenizer(name: str, special: list[str]) -> Tokenizer:
         json.dumps(json.loads(words.to_str()) | {"added_tokens": []})
     )
     words.add_special_tokens(special)
-    if name == "qwen3":
+    if name in ("qwen3", *REASONING):
         words.add_tokens(["<think>", "</think>"])
     if special != CHAT_ML:
         words.post_processor = processors.TemplateProcessing(
@@ -133,6 +151,7 @@ def texts(
                 chat_template=template,
                 tokenize=False,
                 date_string="26 Jul 2024",
+                strftime_now=TODAY,
                 **options,
             )
         except (TemplateError, TypeError):
@@ -150,7 +169,7 @@ def write_model(name: str, out: Path) -> None:
         eos_token=special[1],
         pad_token=special[1],
     )
-    fast.chat_template = (TEMPLATES / f"{name}.jinja").read_text()
+    fast.chat_template = published(name)
     fast.save_pretrained(out)
     config = AutoConfig.for_model(
         family,
@@ -176,6 +195,29 @@ def write_model(name: str, out: Path) -> None:
             model.lm_head.weight[token] *= 0.1
     model.save_pretrained(out)
     write_ids(out, out.with_suffix(".json"), special)
+    if name in REASONING:
+        write_targets(fast, name, out.with_suffix(".targets"))
+
+
+def write_targets(fast: PreTrainedTokenizerFast, name: str, out: Path) -> None:
+    """Tokens and their mask, by the variant of a template that is made for training."""
+    cases = {
+        answer: dict(
+            fast.apply_chat_template(
+                [
+                    {"role": "user", "content": "Why?"},
+                    {"role": "assistant", "content": answer},
+                ],
+                chat_template=published(f"{name}_training"),
+                return_dict=True,
+                return_assistant_tokens_mask=True,
+                enable_thinking="</think>" in answer,
+                strftime_now=TODAY,
+            )
+        )
+        for answer in ("So.", "<think>\nBecause.\n</think>\n\nSo.")
+    }
+    out.write_text(json.dumps(cases))
 
 
 def write_ids(model: Path, out: Path, special: list[str]) -> None:
@@ -200,13 +242,17 @@ def main(out: Path, real: Path) -> None:
         tokenizer_object=Tokenizer(models.BPE()), bos_token="<s>", eos_token="</s>"
     )
     cases = {}
-    for file in sorted(TEMPLATES.glob("*.jinja")):
-        if not file.stem.endswith("_training"):
-            template = file.read_text()
-            cases[file.stem] = {
+    for name in ["smollm3", *sorted(file.stem for file in TEMPLATES.glob("*.jinja"))]:
+        if not name.endswith("_training"):
+            template = published(name)
+            cases[name] = {
                 "template": template,
                 "texts": texts(fast, template),
                 "prompts": texts(fast, template, add_generation_prompt=True),
+                "texts at once": texts(fast, template, enable_thinking=False),
+                "thinking": texts(
+                    fast, template, add_generation_prompt=True, enable_thinking=True
+                ),
                 "unthinking": texts(
                     fast, template, add_generation_prompt=True, enable_thinking=False
                 ),

@@ -180,7 +180,7 @@ public final class ChatEncoder implements AutoCloseable {
 
   /** Whether the model can write a think block before its answer. */
   public boolean reasons() {
-    return format.reasoning();
+    return format.reasoning() || format.thinking() != null;
   }
 
   private static int lastAnswer(List<Message> messages) {

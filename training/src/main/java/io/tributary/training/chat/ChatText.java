@@ -1,5 +1,6 @@
 package io.tributary.training.chat;
 
+import io.tributary.common.model.ChatFormat.Thinking;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.ChatFormat.Order;
@@ -27,7 +28,9 @@ public final class ChatText {
 
   record Piece(Kind kind, String text) {}
 
-  private final ChatFormat format;
+  private static final Thinking AS_USUAL = new Thinking(null, null, null, null, null);
+
+private final ChatFormat format;
   private final List<Piece> pieces = new ArrayList<>();
 
   private ChatText(ChatFormat format, List<Message> messages) {
@@ -59,8 +62,8 @@ public final class ChatText {
    * @throws IllegalArgumentException if the format cannot write it; the reason quotes no message
    */
   public static ChatText of(ChatFormat format, List<Message> messages) {
-    ChatText text = new ChatText(format, messages);
-    text.add(Kind.MARKUP, format.end());
+    boolean thinks = messages.stream().anyMatch(each -> each.role() == Role.ASSISTANT && each.content().contains(THINK_END));
+ChatText text = new ChatText(inMode(format, thinks), messages); text.add(Kind.MARKUP, format.end());
     return text;
   }
 
@@ -70,25 +73,52 @@ public final class ChatText {
    * @param thinks whether a reasoning model may write its think block itself
    */
   public static ChatText prompt(ChatFormat format, List<Message> messages, boolean thinks) {
-    ChatText text = new ChatText(format, messages);
-    String before =
-        format.assistant().before() + (format.reasoning() && !thinks ? NO_REASONING : "");
-    text.add(Kind.MARKUP, withoutLastSpace(before));
-    return text;
-  }
+    ChatText text = new ChatText(inMode(format, thinks), messages);
+text.add(Kind.MARKUP, beforeAnswer(format, thinks));
+return text; }
+
+/** What a prompt ends with. */
+static String beforeAnswer(ChatFormat format, boolean thinks) {
+String atOnce = format.reasoning() ? NO_REASONING : thinking(format).skip();
+return withoutLastSpace(format.assistant().before() + (thinks ? thinking(format).opening() : atOnce));
+}
+
+static Thinking thinking(ChatFormat format) { return Objects.requireNonNullElse(format.thinking(), AS_USUAL); }
+
+/** The format with the strings of a conversation in which the model thinks, or does not. */
+static ChatFormat inMode(ChatFormat format, boolean thinks) {
+Thinking thinking = thinking(format);
+ChatFormat changed = format;
+if (!thinks && !thinking.skip().isEmpty()) {
+Turn assistant = format.assistant();
+changed = Kinds.with(changed, "assistant", Kinds.with(assistant, "before", assistant.before() + thinking.skip()));
+}
+if (thinks && thinking.beforeSystem() != null) {
+changed = Kinds.with(changed, "system", Kinds.with(format.system(), "before", thinking.beforeSystem()));
+}
+if (thinks && thinking.defaultSystem() != null) {
+changed = Kinds.with(changed, "default-system", thinking.defaultSystem());
+}
+return changed;
+}
 
   /** A space before an answer is part of its first token, so the model must write it. */
-  static String withoutLastSpace(String before) {
+  private static String withoutLastSpace(String before) {
     return before.endsWith(" ") ? before.substring(0, before.length() - 1) : before;
   }
 
   private void addContent(Message message, boolean afterLastPrompt, boolean last) {
     Kind kind = message.learned() ? Kind.ANSWER : Kind.PROMPT;
-    String content = turn(format, message.role()).trim() ? trimmed(message) : message.content();
-    if (!format.reasoning() || message.role() != Role.ASSISTANT) {
-      add(kind, content);
-      return;
-    }
+    String content = content(turn(format, message.role()), message);
+if (message.role() != Role.ASSISTANT) { add(kind, content); return; }
+if (!last) {
+content = switch (thinking(format).earlier()) {
+case KEPT -> content;
+case DROPPED -> afterLast(content, THINK_END);
+case STRIPPED -> PythonStrings.lstrip(afterLast(content, THINK_END), "\n");
+};
+}
+if (!format.reasoning()) { addAnswer(kind, content); return; }
     String thought = "";
     if (content.contains(THINK_END)) {
       thought =
@@ -102,10 +132,25 @@ public final class ChatText {
       add(Kind.MARKUP, NO_REASONING);
       content = PythonStrings.lstrip(content, "\n");
     }
-    add(kind, content);
-  }
+    addAnswer(kind, content); }
 
-  private static String afterLast(String text, String mark) {
+/** The model never writes what its prompt holds already, so that is no target. */
+private void addAnswer(Kind kind, String answer) {
+String opening = thinking(format).opening();
+int given = answer.startsWith(opening) ? opening.length() : 0;
+add(Kind.MARKUP, answer.substring(0, given));
+add(kind, answer.substring(given));
+}
+
+private static String content(Turn turn, Message message) {
+String content = turn.trim() ? trimmed(message) : message.content();
+return turn.strip() == null ? content : switch (turn.strip()) {
+case LEADING_NEWLINES -> PythonStrings.lstrip(content, "\n");
+case TRAILING_SPACE -> PythonStrings.rstrip(content, PythonStrings.SPACE);
+};
+}
+
+private static String afterLast(String text, String mark) {
     return text.contains(mark) ? text.substring(text.lastIndexOf(mark) + mark.length()) : text;
   }
 

@@ -24,9 +24,30 @@ final class FormatTemplate {
 {%- endif %}
 """;
 
-  private FormatTemplate() {}
+  private static final String MODE = """
+      {%- set mode = namespace(thinks=add_generation_prompt and think is defined and think) %}
+      {%- for message in messages %}
+      {%- if not add_generation_prompt and message.role == "assistant" and "</think>" in message.content %}{% set mode.thinks = true %}{% endif %}
+      {%- endfor %}
+      """;
+
+private FormatTemplate() {}
 
   static String of(ChatFormat format) {
+return format.thinking() == null ? of(format, false) : MODE + when("mode.thinks", of(format, true)) + when("not mode.thinks", of(format, false));
+}
+
+/** A template whose prompt opens a think block, changed to do so only if {@code think} is true. */
+static String answeringAtOnce(String template, ChatFormat format) {
+return """
+        {% set at_once = add_generation_prompt and not (think is defined and think) %}
+        {% set add_generation_prompt = add_generation_prompt and not at_once %}
+        {% set enable_thinking = true %}
+        """ + template + when("at_once", printed(ChatText.beforeAnswer(format, false)));
+}
+
+private static String of(ChatFormat stated, boolean thinks) {
+ChatFormat format = ChatText.inMode(stated, thinks);
     StringBuilder out = new StringBuilder(printed(format.begin()));
     if (format.defaultSystem() != null) {
       out.append(
@@ -44,9 +65,7 @@ final class FormatTemplate {
             when(
                 "add_generation_prompt",
                 printed(
-                    ChatText.withoutLastSpace(
-                        format.assistant().before()
-                            + (format.reasoning() ? ChatText.NO_REASONING : "")))))
+                    ChatText.beforeAnswer(stated, thinks))))
         .append(when("not add_generation_prompt", printed(format.end())))
         .toString();
   }
@@ -64,13 +83,30 @@ final class FormatTemplate {
     return "{%- set content = message.content"
         + (turn.trim() ? " | trim" : "")
         + " %}\n"
-        + (role == Role.ASSISTANT && format.reasoning() ? REASONING : "")
+        + stripped(turn) + (role == Role.ASSISTANT ? when("not loop.last", earlier(format)) : "") + (role == Role.ASSISTANT && format.reasoning() ? REASONING : "")
         + before
         + "{{- content }}\n"
         + printed(turn.after());
   }
 
-  private static String when(String condition, String body) {
+  private static String stripped(Turn turn) {
+return turn.strip() == null ? "" : switch (turn.strip()) {
+case LEADING_NEWLINES -> changed("lstrip('\\n')");
+case TRAILING_SPACE -> changed("rstrip()");
+};
+}
+
+private static String earlier(ChatFormat format) {
+return switch (ChatText.thinking(format).earlier()) {
+case KEPT -> "";
+case DROPPED -> changed("split('</think>')[-1]");
+case STRIPPED -> changed("split('</think>')[-1].lstrip('\\n')");
+};
+}
+
+private static String changed(String call) { return "{%- set content = content." + call + " %}\n"; }
+
+private static String when(String condition, String body) {
     return body.isEmpty() ? "" : "{%- if " + condition + " %}\n" + body + "{%- endif %}\n";
   }
 

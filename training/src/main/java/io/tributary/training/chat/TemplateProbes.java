@@ -38,7 +38,10 @@ final class TemplateProbes {
     variables.put("strftime_now", Template.function(TemplateProbes::date));
   }
 
-  private static String date(String pattern) {
+  /** Sets a variable for all further conversations. */
+TemplateProbes with(String variable, boolean value) { variables.put(variable, value); return this; }
+
+private static String date(String pattern) {
     String date = pattern;
     for (Map.Entry<String, String> field : DATE_FIELDS.entrySet()) {
       date = date.replace(field.getKey(), field.getValue());
