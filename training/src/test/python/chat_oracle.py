@@ -11,6 +11,7 @@ from datetime import date
 from importlib.metadata import distribution
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import torch
 from huggingface_hub import hf_hub_download
@@ -54,7 +55,6 @@ DEEPSEEK = [
     for name in ("begin▁of▁sentence", "end▁of▁sentence", "User", "Assistant")
 ]
 REASONING = ["qwen3_thinking_2507", "deepseek_r1_distill", "smollm3"]
-TODAY = date(2024, 7, 26).strftime
 BANDS = {
     "rope_type": "llama3",
     "rope_theta": 500.0,
@@ -151,7 +151,6 @@ def texts(
                 chat_template=template,
                 tokenize=False,
                 date_string="26 Jul 2024",
-                strftime_now=TODAY,
                 **options,
             )
         except (TemplateError, TypeError):
@@ -212,7 +211,6 @@ def write_targets(fast: PreTrainedTokenizerFast, name: str, out: Path) -> None:
                 return_dict=True,
                 return_assistant_tokens_mask=True,
                 enable_thinking="</think>" in answer,
-                strftime_now=TODAY,
             )
         )
         for answer in ("So.", "<think>\nBecause.\n</think>\n\nSo.")
@@ -262,4 +260,6 @@ def main(out: Path, real: Path) -> None:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]), Path(sys.argv[2]))
+    with patch("transformers.utils.chat_template_utils.datetime") as clock:
+        clock.now.return_value = date(2024, 7, 26)
+        main(Path(sys.argv[1]), Path(sys.argv[2]))

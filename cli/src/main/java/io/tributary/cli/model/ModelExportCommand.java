@@ -6,14 +6,17 @@ import io.tributary.cli.options.NewOutput;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TuningRules;
+import io.tributary.training.chat.Modelfile;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
+import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.pretrained.PretrainedModel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -71,7 +74,13 @@ final class ModelExportCommand extends Verb {
 
   /** What is printed: digest of the weights, bytes of all files, seconds without the start. */
   private record Exported(
-      String out, String format, String type, String digest, long bytes, double seconds) {}
+      String out,
+      String format,
+      String type,
+      String digest,
+      long bytes,
+      double seconds,
+      @Nullable String modelfile) {}
 
   @Override
   public Integer call() {
@@ -86,6 +95,20 @@ final class ModelExportCommand extends Verb {
     ModelExport export =
         ModelExport.plan(description, format, type, tokenizer == null ? beside : tokenizer);
     long bytes = write(export, model, description);
+    Path modelfile =
+        format == ModelExport.Format.GGUF
+            ? NewOutput.write(
+                out,
+                () ->
+                    Modelfile.write(
+                        description.textConfig(), tokenizer == null ? beside : tokenizer, out))
+            : null;
+    if (format == ModelExport.Format.PEFT && AdapterMerge.made(description.config().base())) {
+      err()
+          .println(
+              "warning: the job started from the adapter %s, which this one does not include: load that and call merge_and_unload() first, or export as safetensors"
+                  .formatted(description.config().base()));
+    }
     if (format == ModelExport.Format.XGBOOST && !out.toString().endsWith(".json")) {
       err()
           .println(
@@ -105,19 +128,23 @@ final class ModelExportCommand extends Verb {
             shown(type),
             named.description().digest(),
             bytes,
-            (System.nanoTime() - start) / NANOS);
+            (System.nanoTime() - start) / NANOS,
+            modelfile == null ? null : modelfile.toString());
     return output.print(
         exported,
         writer ->
             writer.printf(
                 Locale.ROOT,
-                "%s: %s, %s, %,d bytes, weights %s, %.1f s%n",
+                "%s: %s, %s, %,d bytes, weights %s, %.1f s%n%s",
                 exported.out(),
                 exported.format(),
                 exported.type(),
                 exported.bytes(),
                 exported.digest(),
-                exported.seconds()));
+                exported.seconds(),
+                modelfile == null
+                    ? ""
+                    : "For Ollama: ollama create NAME -f %s%n".formatted(modelfile)));
   }
 
   private static String shown(Enum<?> value) {

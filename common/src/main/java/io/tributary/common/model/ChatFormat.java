@@ -32,8 +32,9 @@ public record ChatFormat(
     String defaultSystem,
     Boolean systemInUser,
     Boolean reasoning,
-    Order order, Thinking thinking) {
- private static final int MAX_CHARS = 4096;
+    Order order,
+    Thinking thinking) {
+  private static final int MAX_CHARS = 4096;
   private static final int MAX_RESERVED = 32;
 
   /** Which sequences of roles a format can write, the most liberal first. */
@@ -55,48 +56,61 @@ public record ChatFormat(
   }
 
   /** What is removed from one end of a message. */
-public enum Strip {
-/** Line breaks at its start. */
-@JsonProperty("leading-newlines") LEADING_NEWLINES,
-/** White space at its end. */
-@JsonProperty("trailing-space") TRAILING_SPACE;
+  public enum Strip {
+    /** Line breaks at its start. */
+    @JsonProperty("leading-newlines")
+    LEADING_NEWLINES,
+    /** White space at its end. */
+    @JsonProperty("trailing-space")
+    TRAILING_SPACE;
 
-@Override public String toString() { return KebabCase.of(this); }
-}
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
 
-/** What becomes of the think block of an answer that is not the last message. */
-public enum Earlier {
-/** It stays. */
-@JsonProperty("kept") KEPT,
-/** It is removed. */
-@JsonProperty("dropped") DROPPED,
-/** It is removed, and so are the line breaks that the answer then starts with. */
-@JsonProperty("stripped") STRIPPED;
+  /** What becomes of the think block of an answer that is not the last message. */
+  public enum Earlier {
+    /** It stays. */
+    @JsonProperty("kept")
+    KEPT,
+    /** It is removed. */
+    @JsonProperty("dropped")
+    DROPPED,
+    /** It is removed, and so are the line breaks that the answer then starts with. */
+    @JsonProperty("stripped")
+    STRIPPED;
 
-@Override public String toString() { return KebabCase.of(this); }
-}
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
 
-/**
- * How a conversation in which the model thinks differs from one in which it answers at once.
- *
- * @param opening the start of the think block, if the prompt holds it; it is no target
- * @param earlier what becomes of the think blocks of earlier answers
- * @param skip before every answer of a conversation without thinking
- * @param beforeSystem with thinking, in place of {@code system.before}; or null
- * @param defaultSystem with thinking, in place of the format's; or null
- */
-public record Thinking(String opening, Earlier earlier, String skip, String beforeSystem, String defaultSystem) {
-/** Fills defaults and checks the lengths. */
-public Thinking {
-opening = checked("thinking.opening", opening);
-earlier = earlier == null ? Earlier.KEPT : earlier;
-skip = checked("thinking.skip", skip);
-beforeSystem = beforeSystem == null ? null : checked("thinking.before-system", beforeSystem);
-defaultSystem = defaultSystem == null ? null : checked("thinking.default-system", defaultSystem);
-}
-}
+  /**
+   * How a conversation in which the model thinks differs from one in which it answers at once.
+   *
+   * @param opening the start of the think block, if the prompt holds it; it is no target
+   * @param earlier what becomes of the think blocks of earlier answers
+   * @param skip before every answer of a conversation without thinking
+   * @param beforeSystem with thinking, in place of {@code system.before}; or null
+   * @param defaultSystem with thinking, in place of the format's; or null
+   */
+  public record Thinking(
+      String opening, Earlier earlier, String skip, String beforeSystem, String defaultSystem) {
+    /** Fills defaults and checks the lengths. */
+    public Thinking {
+      opening = checked("thinking.opening", opening);
+      earlier = earlier == null ? Earlier.KEPT : earlier;
+      skip = checked("thinking.skip", skip);
+      beforeSystem = beforeSystem == null ? null : checked("thinking.before-system", beforeSystem);
+      defaultSystem =
+          defaultSystem == null ? null : checked("thinking.default-system", defaultSystem);
+    }
+  }
 
-/**
+  /**
    * How the messages of one role are written.
    *
    * @param before the message
@@ -104,9 +118,10 @@ defaultSystem = defaultSystem == null ? null : checked("thinking.default-system"
    * @param trim whether white space is removed from its ends
    * @param reserved texts that a message must not hold, since the template treats them specially;
    *     the empty one stands for a blank message
- * @param strip what is removed from one end; null if nothing is
+   * @param strip what is removed from one end; null if nothing is
    */
-  public record Turn(String before, String after, Boolean trim, List<String> reserved, Strip strip) {
+  public record Turn(
+      String before, String after, Boolean trim, List<String> reserved, Strip strip) {
     /** Fills defaults and checks the lengths. */
     public Turn {
       before = checked("before", before);
@@ -121,9 +136,11 @@ defaultSystem = defaultSystem == null ? null : checked("thinking.default-system"
     }
 
     /** A turn that treats both ends of a message alike. */
-public Turn(String before, String after, Boolean trim, List<String> reserved) { this(before, after, trim, reserved, null); }
+    public Turn(String before, String after, Boolean trim, List<String> reserved) {
+      this(before, after, trim, reserved, null);
+    }
 
-/** A turn that takes every message as it is. */
+    /** A turn that takes every message as it is. */
     public static Turn of(String before, String after) {
       return new Turn(before, after, null, null);
     }
@@ -139,18 +156,31 @@ public Turn(String before, String after, Boolean trim, List<String> reserved) { 
     systemInUser = Boolean.TRUE.equals(systemInUser);
     reasoning = Boolean.TRUE.equals(reasoning);
     if (thinking != null && reasoning && !thinking.skip().isEmpty()) {
-throw new IllegalArgumentException("model.chat-format states reasoning and thinking.skip, and each writes an empty think block: leave one out");
-}
-if (defaultSystem != null || systemInUser || (thinking != null && (thinking.beforeSystem() != null || thinking.defaultSystem() != null))) {
+      throw new IllegalArgumentException(
+          "model.chat-format states reasoning and thinking.skip, and each writes an empty think block: leave one out");
+    }
+    if (defaultSystem != null
+        || systemInUser
+        || (thinking != null
+            && (thinking.beforeSystem() != null || thinking.defaultSystem() != null))) {
       Checks.required("model.chat-format.system", system);
     }
     order = systemInUser ? Order.ALTERNATING : order == null ? Order.ANY : order;
   }
 
-/** A format without {@code thinking}. */
-public ChatFormat(String begin, Turn system, Turn user, Turn assistant, String end, String defaultSystem, Boolean systemInUser, Boolean reasoning, Order order) {
-this(begin, system, user, assistant, end, defaultSystem, systemInUser, reasoning, order, null);
-}
+  /** A format without {@code thinking}. */
+  public ChatFormat(
+      String begin,
+      Turn system,
+      Turn user,
+      Turn assistant,
+      String end,
+      String defaultSystem,
+      Boolean systemInUser,
+      Boolean reasoning,
+      Order order) {
+    this(begin, system, user, assistant, end, defaultSystem, systemInUser, reasoning, order, null);
+  }
 
   /**
    * The format of a model that has no template, with its tokens for the begin and the end of a
@@ -206,7 +236,8 @@ this(begin, system, user, assistant, end, defaultSystem, systemInUser, reasoning
     private String defaultSystem;
     private Boolean systemInUser;
     private Boolean reasoning;
-    private Order order; private Thinking thinking;
+    private Order order;
+    private Thinking thinking;
 
     private Builder() {}
 
@@ -255,11 +286,24 @@ this(begin, system, user, assistant, end, defaultSystem, systemInUser, reasoning
       return this;
     }
 
-    public Builder thinking(Thinking thinking) { this.thinking = thinking; return this; }
+    public Builder thinking(Thinking thinking) {
+      this.thinking = thinking;
+      return this;
+    }
 
-/** Makes the record, with the checks of its constructor. */
+    /** Makes the record, with the checks of its constructor. */
     public ChatFormat build() {
       return new ChatFormat(
-          begin, system, user, assistant, end, defaultSystem, systemInUser, reasoning, order, thinking); }
+          begin,
+          system,
+          user,
+          assistant,
+          end,
+          defaultSystem,
+          systemInUser,
+          reasoning,
+          order,
+          thinking);
+    }
   }
 }

@@ -78,12 +78,15 @@ public final class ChatExport {
 
   /** Left alone, Llama 3 would write today's date and Qwen3 would think first. */
   private String asFineTuned(String template) {
-ChatFormat thinking = format().filter(format -> format.thinking() != null).orElse(null);
-if (thinking != null) {
-// The model's own template also knows tools, so it stays if only its last words must change.
-return thinking.end().isEmpty() && thinking.thinking().beforeSystem() == null && !template.contains("strftime_now")
-? FormatTemplate.answeringAtOnce(template, thinking) : FormatTemplate.of(thinking);
-}
+    ChatFormat thinking = format().filter(format -> format.thinking() != null).orElse(null);
+    if (thinking != null) {
+      // The model's own template also knows tools, so it stays if only its last words must change.
+      return thinking.end().isEmpty()
+              && thinking.thinking().beforeSystem() == null
+              && !template.contains("strftime_now")
+          ? FormatTemplate.answeringAtOnce(template, thinking)
+          : FormatTemplate.of(thinking);
+    }
     boolean dated = template.contains("strftime_now") && template.contains("date_string");
     return (dated ? "{% set date_string = \"" + TemplateProbes.DATE + "\" %}\n" : "")
         + (format().filter(ChatFormat::reasoning).isPresent()

@@ -1,14 +1,16 @@
 package io.tributary.training.chat;
 
-import io.tributary.common.model.ChatFormat.Thinking;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.ChatFormat.Order;
+import io.tributary.common.model.ChatFormat.Thinking;
 import io.tributary.common.model.ChatFormat.Turn;
 import io.tributary.training.chat.Message.Role;
 import io.tributary.training.jinja.PythonStrings;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -30,7 +32,7 @@ public final class ChatText {
 
   private static final Thinking AS_USUAL = new Thinking(null, null, null, null, null);
 
-private final ChatFormat format;
+  private final ChatFormat format;
   private final List<Piece> pieces = new ArrayList<>();
 
   private ChatText(ChatFormat format, List<Message> messages) {
@@ -62,8 +64,11 @@ private final ChatFormat format;
    * @throws IllegalArgumentException if the format cannot write it; the reason quotes no message
    */
   public static ChatText of(ChatFormat format, List<Message> messages) {
-    boolean thinks = messages.stream().anyMatch(each -> each.role() == Role.ASSISTANT && each.content().contains(THINK_END));
-ChatText text = new ChatText(inMode(format, thinks), messages); text.add(Kind.MARKUP, format.end());
+    boolean thinks =
+        messages.stream()
+            .anyMatch(each -> each.role() == Role.ASSISTANT && each.content().contains(THINK_END));
+    ChatText text = new ChatText(inMode(format, thinks), messages);
+    text.add(Kind.MARKUP, format.end());
     return text;
   }
 
@@ -74,33 +79,43 @@ ChatText text = new ChatText(inMode(format, thinks), messages); text.add(Kind.MA
    */
   public static ChatText prompt(ChatFormat format, List<Message> messages, boolean thinks) {
     ChatText text = new ChatText(inMode(format, thinks), messages);
-text.add(Kind.MARKUP, beforeAnswer(format, thinks));
-return text; }
+    text.add(Kind.MARKUP, beforeAnswer(format, thinks));
+    return text;
+  }
 
-/** What a prompt ends with. */
-static String beforeAnswer(ChatFormat format, boolean thinks) {
-String atOnce = format.reasoning() ? NO_REASONING : thinking(format).skip();
-return withoutLastSpace(format.assistant().before() + (thinks ? thinking(format).opening() : atOnce));
-}
+  /** What a prompt ends with. */
+  static String beforeAnswer(ChatFormat format, boolean thinks) {
+    String atOnce = format.reasoning() ? NO_REASONING : thinking(format).skip();
+    return withoutLastSpace(
+        format.assistant().before() + (thinks ? thinking(format).opening() : atOnce));
+  }
 
-static Thinking thinking(ChatFormat format) { return Objects.requireNonNullElse(format.thinking(), AS_USUAL); }
+  static Thinking thinking(ChatFormat format) {
+    return Objects.requireNonNullElse(format.thinking(), AS_USUAL);
+  }
 
-/** The format with the strings of a conversation in which the model thinks, or does not. */
-static ChatFormat inMode(ChatFormat format, boolean thinks) {
-Thinking thinking = thinking(format);
-ChatFormat changed = format;
-if (!thinks && !thinking.skip().isEmpty()) {
-Turn assistant = format.assistant();
-changed = Kinds.with(changed, "assistant", Kinds.with(assistant, "before", assistant.before() + thinking.skip()));
-}
-if (thinks && thinking.beforeSystem() != null) {
-changed = Kinds.with(changed, "system", Kinds.with(format.system(), "before", thinking.beforeSystem()));
-}
-if (thinks && thinking.defaultSystem() != null) {
-changed = Kinds.with(changed, "default-system", thinking.defaultSystem());
-}
-return changed;
-}
+  /** The format with the strings of a conversation in which the model thinks, or does not. */
+  static ChatFormat inMode(ChatFormat format, boolean thinks) {
+    Thinking thinking = thinking(format);
+    ChatFormat changed = format;
+    if (!thinks && !thinking.skip().isEmpty()) {
+      Turn assistant = format.assistant();
+      changed =
+          Kinds.with(
+              changed,
+              "assistant",
+              Kinds.with(assistant, "before", assistant.before() + thinking.skip()));
+    }
+    if (thinks && thinking.beforeSystem() != null) {
+      changed =
+          Kinds.with(
+              changed, "system", Kinds.with(format.system(), "before", thinking.beforeSystem()));
+    }
+    if (thinks && thinking.defaultSystem() != null) {
+      changed = Kinds.with(changed, "default-system", thinking.defaultSystem());
+    }
+    return changed;
+  }
 
   /** A space before an answer is part of its first token, so the model must write it. */
   private static String withoutLastSpace(String before) {
@@ -110,15 +125,22 @@ return changed;
   private void addContent(Message message, boolean afterLastPrompt, boolean last) {
     Kind kind = message.learned() ? Kind.ANSWER : Kind.PROMPT;
     String content = content(turn(format, message.role()), message);
-if (message.role() != Role.ASSISTANT) { add(kind, content); return; }
-if (!last) {
-content = switch (thinking(format).earlier()) {
-case KEPT -> content;
-case DROPPED -> afterLast(content, THINK_END);
-case STRIPPED -> PythonStrings.lstrip(afterLast(content, THINK_END), "\n");
-};
-}
-if (!format.reasoning()) { addAnswer(kind, content); return; }
+    if (message.role() != Role.ASSISTANT) {
+      add(kind, content);
+      return;
+    }
+    if (!last) {
+      content =
+          switch (thinking(format).earlier()) {
+            case KEPT -> content;
+            case DROPPED -> afterLast(content, THINK_END);
+            case STRIPPED -> PythonStrings.lstrip(afterLast(content, THINK_END), "\n");
+          };
+    }
+    if (!format.reasoning()) {
+      addAnswer(kind, content);
+      return;
+    }
     String thought = "";
     if (content.contains(THINK_END)) {
       thought =
@@ -132,25 +154,28 @@ if (!format.reasoning()) { addAnswer(kind, content); return; }
       add(Kind.MARKUP, NO_REASONING);
       content = PythonStrings.lstrip(content, "\n");
     }
-    addAnswer(kind, content); }
+    addAnswer(kind, content);
+  }
 
-/** The model never writes what its prompt holds already, so that is no target. */
-private void addAnswer(Kind kind, String answer) {
-String opening = thinking(format).opening();
-int given = answer.startsWith(opening) ? opening.length() : 0;
-add(Kind.MARKUP, answer.substring(0, given));
-add(kind, answer.substring(given));
-}
+  /** The model never writes what its prompt holds already, so that is no target. */
+  private void addAnswer(Kind kind, String answer) {
+    String opening = thinking(format).opening();
+    int given = answer.startsWith(opening) ? opening.length() : 0;
+    add(Kind.MARKUP, answer.substring(0, given));
+    add(kind, answer.substring(given));
+  }
 
-private static String content(Turn turn, Message message) {
-String content = turn.trim() ? trimmed(message) : message.content();
-return turn.strip() == null ? content : switch (turn.strip()) {
-case LEADING_NEWLINES -> PythonStrings.lstrip(content, "\n");
-case TRAILING_SPACE -> PythonStrings.rstrip(content, PythonStrings.SPACE);
-};
-}
+  private static String content(Turn turn, Message message) {
+    String content = turn.trim() ? trimmed(message) : message.content();
+    return turn.strip() == null
+        ? content
+        : switch (turn.strip()) {
+          case LEADING_NEWLINES -> PythonStrings.lstrip(content, "\n");
+          case TRAILING_SPACE -> PythonStrings.rstrip(content, PythonStrings.SPACE);
+        };
+  }
 
-private static String afterLast(String text, String mark) {
+  private static String afterLast(String text, String mark) {
     return text.contains(mark) ? text.substring(text.lastIndexOf(mark) + mark.length()) : text;
   }
 

@@ -1,11 +1,11 @@
 package io.tributary.training.chat;
 
-import io.tributary.common.model.ChatFormat.Thinking;
-import io.tributary.common.model.ChatFormat.Earlier;
-import io.tributary.common.model.ChatFormat.Strip;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Earlier;
 import io.tributary.common.model.ChatFormat.Order;
+import io.tributary.common.model.ChatFormat.Strip;
+import io.tributary.common.model.ChatFormat.Thinking;
 import io.tributary.common.model.ChatFormat.Turn;
 import io.tributary.training.chat.Message.Role;
 import io.tributary.training.jinja.TemplateException;
@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the format that writes what a chat template writes. The strings are read off short
@@ -53,19 +54,25 @@ final class FormatDerivation {
   /** What a template might look for at the ends of a message. */
   private static final String SIGNS = "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~";
 
-  private static final List<String> THOUGHTS = List.of("<think>\n\n So. \n</think>\n\n ", "a</think>b</think>", "<think></think>", "<think>");
+  private static final List<String> THOUGHTS =
+      List.of(
+          "<think>\n\n So. \n</think>\n\n ", "a</think>b</think>", "<think></think>", "<think>");
 
-/** Which keys a format may use. */
-private enum Keys {
-/** Those that every site with conversations reads. */
-BASIC,
-/** Also {@code strip} and {@code thinking}. */
-ALL }
+  /** Which keys a format may use. */
+  private enum Keys {
+    /** Those that every site with conversations reads. */
+    BASIC,
+    /** Also {@code strip} and {@code thinking}. */
+    ALL
+  }
 
-private final TemplateProbes template; private final Keys keys;
+  private final TemplateProbes template;
+  private final Keys keys;
   private ChatFormat format;
 
-  private FormatDerivation(TemplateProbes template, String eos, Keys keys) { this.template = template; this.keys = keys;
+  private FormatDerivation(TemplateProbes template, String eos, Keys keys) {
+    this.template = template;
+    this.keys = keys;
     List<String> gaps = template.gaps("uaua");
     String end = gaps.get(2).startsWith(gaps.get(4)) ? "" : eos;
     String afterUser = withoutSuffix(template.gaps("u").get(1), end);
@@ -84,7 +91,9 @@ private final TemplateProbes template; private final Keys keys;
             false,
             reasoning,
             Order.ALTERNATING);
-if (keys == Keys.ALL) { format = Kinds.with(format, "thinking", thinking()); }
+    if (keys == Keys.ALL) {
+      format = Kinds.with(format, "thinking", thinking());
+    }
   }
 
   /**
@@ -95,48 +104,68 @@ if (keys == Keys.ALL) { format = Kinds.with(format, "thinking", thinking()); }
    */
   static ChatFormat of(String template, Map<String, String> tokens) {
     try {
-return of(new TemplateProbes(template, tokens), tokens, Keys.BASIC);
-} catch (TemplateException needsMore) {
-TemplateProbes on = new TemplateProbes(template, tokens).with("enable_thinking", true);
-TemplateProbes off = new TemplateProbes(template, tokens).with("enable_thinking", false);
-ChatFormat thinking = of(on, tokens, Keys.ALL);
-return on.gaps("uaua").equals(off.gaps("uaua")) ? thinking : switched(thinking, of(off, tokens, Keys.ALL));
-}
-}
+      return of(new TemplateProbes(template, tokens), tokens, Keys.BASIC);
+    } catch (TemplateException needsMore) {
+      TemplateProbes on = new TemplateProbes(template, tokens).with("enable_thinking", true);
+      TemplateProbes off = new TemplateProbes(template, tokens).with("enable_thinking", false);
+      ChatFormat thinking = of(on, tokens, Keys.ALL);
+      return on.gaps("uaua").equals(off.gaps("uaua"))
+          ? thinking
+          : switched(thinking, of(off, tokens, Keys.ALL));
+    }
+  }
 
-/** One format for a template that writes whole conversations otherwise when thinking is on. */
-private static ChatFormat switched(ChatFormat on, ChatFormat off) {
-if (on.reasoning() || off.reasoning() || on.system() == null || off.system() == null) { throw irregular(); }
-Thinking thinking = new Thinking(ChatText.thinking(on).opening(), ChatText.thinking(on).earlier(),
-withoutPrefix(off.assistant().before(), on.assistant().before()), on.system().before(), on.defaultSystem());
-ChatFormat both = Kinds.with(Kinds.with(off, "assistant", on.assistant()), "thinking", thinking);
-if (!ChatText.inMode(both, true).equals(Kinds.with(on, "thinking", thinking))
-|| !ChatText.inMode(both, false).equals(Kinds.with(off, "thinking", thinking))) { throw irregular(); }
-return both;
-}
+  /** One format for a template that writes whole conversations otherwise when thinking is on. */
+  private static ChatFormat switched(ChatFormat on, ChatFormat off) {
+    if (on.reasoning() || off.reasoning() || on.system() == null || off.system() == null) {
+      throw irregular();
+    }
+    Thinking thinking =
+        new Thinking(
+            ChatText.thinking(on).opening(),
+            ChatText.thinking(on).earlier(),
+            withoutPrefix(off.assistant().before(), on.assistant().before()),
+            on.system().before(),
+            on.defaultSystem());
+    ChatFormat both =
+        Kinds.with(Kinds.with(off, "assistant", on.assistant()), "thinking", thinking);
+    if (!ChatText.inMode(both, true).equals(Kinds.with(on, "thinking", thinking))
+        || !ChatText.inMode(both, false).equals(Kinds.with(off, "thinking", thinking))) {
+      throw irregular();
+    }
+    return both;
+  }
 
-private static ChatFormat of(TemplateProbes template, Map<String, String> tokens, Keys keys) {
-try { return new FormatDerivation(template, tokens.getOrDefault("eos_token", ""), keys).widest(tokens.getOrDefault("bos_token", ""));
+  private static ChatFormat of(TemplateProbes template, Map<String, String> tokens, Keys keys) {
+    try {
+      return new FormatDerivation(template, tokens.getOrDefault("eos_token", ""), keys)
+          .widest(tokens.getOrDefault("bos_token", ""));
     } catch (IllegalArgumentException e) {
       throw new TemplateException(String.valueOf(e.getMessage()));
     }
   }
 
   /** What the prompt holds of a think block, and what becomes of earlier ones; null if nothing. */
-private @Nullable Thinking thinking() {
-List<Message> question = TemplateProbes.conversation("u", (role, content) -> content);
-String opening = withoutPrefix(template.prompt(question, false), ChatText.prompt(format, question, true).text());
-if (!opening.isEmpty() && !opening.strip().equals(ChatText.THINK)) { throw irregular(); }
-List<Message> thought = TemplateProbes.conversation("uau", only(Role.ASSISTANT, content -> THOUGHTS.get(0) + content));
-return Stream.of(Earlier.values())
-.map(earlier -> new Thinking(opening, earlier, null, null, null))
-.filter(each -> agreesOn(Kinds.with(format, "thinking", each), thought))
-.findFirst()
-.filter(each -> !each.equals(ChatText.thinking(format)))
-.orElse(null);
-}
+  private @Nullable Thinking thinking() {
+    List<Message> question = TemplateProbes.conversation("u", (role, content) -> content);
+    String opening =
+        withoutPrefix(
+            template.prompt(question, false), ChatText.prompt(format, question, true).text());
+    if (!opening.isEmpty() && !opening.strip().equals(ChatText.THINK)) {
+      throw irregular();
+    }
+    List<Message> thought =
+        TemplateProbes.conversation(
+            "uau", only(Role.ASSISTANT, content -> THOUGHTS.get(0) + content));
+    return Stream.of(Earlier.values())
+        .map(earlier -> new Thinking(opening, earlier, null, null, null))
+        .filter(each -> agreesOn(Kinds.with(format, "thinking", each), thought))
+        .findFirst()
+        .filter(each -> !each.equals(ChatText.thinking(format)))
+        .orElse(null);
+  }
 
-private ChatFormat widest(String bos) {
+  private ChatFormat widest(String bos) {
     if (!agrees(format)
         || !SIGNS
             .chars()
@@ -167,19 +196,23 @@ private ChatFormat widest(String bos) {
 
   private Turn turn(Role role, String before, String after) {
     boolean trim = ignores(role, content -> " " + content + " ");
-Strip strip = null;
-if (keys == Keys.ALL && !trim) {
-if (ignores(role, content -> content + " ")) { strip = Strip.TRAILING_SPACE; }
-else if (ignores(role, content -> "\n" + content)) { strip = Strip.LEADING_NEWLINES; }
-}
-return new Turn(before, after, trim, null, strip);
-}
+    Strip strip = null;
+    if (keys == Keys.ALL && !trim) {
+      if (ignores(role, content -> content + " ")) {
+        strip = Strip.TRAILING_SPACE;
+      } else if (ignores(role, content -> "\n" + content)) {
+        strip = Strip.LEADING_NEWLINES;
+      }
+    }
+    return new Turn(before, after, trim, null, strip);
+  }
 
-private boolean ignores(Role role, UnaryOperator<String> padding) {
-String roles = role == Role.SYSTEM ? "sua" : "uaua";
-return template.text(TemplateProbes.conversation(roles, only(role, padding)))
-.equals(template.text(TemplateProbes.conversation(roles, (any, content) -> content)));
-}
+  private boolean ignores(Role role, UnaryOperator<String> padding) {
+    String roles = role == Role.SYSTEM ? "sua" : "uaua";
+    return template
+        .text(TemplateProbes.conversation(roles, only(role, padding)))
+        .equals(template.text(TemplateProbes.conversation(roles, (any, content) -> content)));
+  }
 
   private Optional<ChatFormat> withSystem(String bos) {
     try {
@@ -207,7 +240,8 @@ return template.text(TemplateProbes.conversation(roles, only(role, padding)))
               byDefault,
               inUser,
               format.reasoning(),
-              format.order(), format.thinking()));
+              format.order(),
+              format.thinking()));
     } catch (TemplateException takesNone) {
       return Optional.empty();
     }
@@ -216,7 +250,8 @@ return template.text(TemplateProbes.conversation(roles, only(role, padding)))
   private List<String> reserved(Role role) {
     Set<String> reserved = new TreeSet<>(template.sought(role));
     if (role == Role.ASSISTANT
-        && (format.reasoning() || format.thinking() != null) && THOUGHTS.stream().allMatch(this::agreesWithThought)) {
+        && (format.reasoning() || format.thinking() != null)
+        && THOUGHTS.stream().allMatch(this::agreesWithThought)) {
       reserved.removeAll(Set.of(ChatText.THINK, ChatText.THINK_END));
     }
     if (!Stream.of("", " \n").allMatch(blank -> agrees(format, only(role, content -> blank)))) {
@@ -226,15 +261,18 @@ return template.text(TemplateProbes.conversation(roles, only(role, padding)))
   }
 
   /**
- * A template that is made for answering may drop the last answer's think block too. The format
- * keeps it, because it is there to be learned: so only prompts are compared then.
- */
-private boolean agreesWithThought(String thought) {
-boolean drops = ChatText.thinking(format).earlier() != Earlier.KEPT;
-return agrees(format, SHAPES.stream().filter(roles -> !drops || !roles.endsWith("a")), only(Role.ASSISTANT, content -> thought + content));
-}
+   * A template that is made for answering may drop the last answer's think block too. The format
+   * keeps it, because it is there to be learned: so only prompts are compared then.
+   */
+  private boolean agreesWithThought(String thought) {
+    boolean drops = ChatText.thinking(format).earlier() != Earlier.KEPT;
+    return agrees(
+        format,
+        SHAPES.stream().filter(roles -> !drops || !roles.endsWith("a")),
+        only(Role.ASSISTANT, content -> thought + content));
+  }
 
-private static BiFunction<Role, String, String> only(Role changed, UnaryOperator<String> change) {
+  private static BiFunction<Role, String, String> only(Role changed, UnaryOperator<String> change) {
     return (role, content) -> role == changed ? change.apply(content) : content;
   }
 
@@ -243,18 +281,25 @@ private static BiFunction<Role, String, String> only(Role changed, UnaryOperator
         .allMatch(change -> agrees(candidate, (role, content) -> change.apply(content)));
   }
 
-  private boolean agrees(ChatFormat candidate, BiFunction<Role, String, String> content) { return agrees(candidate, SHAPES.stream(), content); }
+  private boolean agrees(ChatFormat candidate, BiFunction<Role, String, String> content) {
+    return agrees(candidate, SHAPES.stream(), content);
+  }
 
-private boolean agrees(ChatFormat candidate, Stream<String> shapes, BiFunction<Role, String, String> content) { return shapes
+  private boolean agrees(
+      ChatFormat candidate, Stream<String> shapes, BiFunction<Role, String, String> content) {
+    return shapes
         .map(roles -> TemplateProbes.conversation(roles, content))
         .filter(messages -> ChatText.objection(candidate, messages).isEmpty())
         .allMatch(messages -> agreesOn(candidate, messages));
   }
 
-  private boolean agreesOn(ChatFormat candidate, List<Message> messages) { boolean thinks = keys == Keys.ALL; try {
+  private boolean agreesOn(ChatFormat candidate, List<Message> messages) {
+    boolean thinks = keys == Keys.ALL;
+    try {
       return ChatText.of(candidate, messages).text().equals(template.text(messages))
           && (messages.get(messages.size() - 1).role() != Role.USER
-              || ChatText.prompt(candidate, messages, thinks).text()
+              || ChatText.prompt(candidate, messages, thinks)
+                  .text()
                   .equals(template.prompt(messages, candidate.reasoning() && !thinks)));
     } catch (TemplateException refusedByTemplate) {
       return false;

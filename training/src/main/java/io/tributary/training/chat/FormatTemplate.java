@@ -24,30 +24,37 @@ final class FormatTemplate {
 {%- endif %}
 """;
 
-  private static final String MODE = """
+  private static final String MODE =
+      """
       {%- set mode = namespace(thinks=add_generation_prompt and think is defined and think) %}
       {%- for message in messages %}
       {%- if not add_generation_prompt and message.role == "assistant" and "</think>" in message.content %}{% set mode.thinks = true %}{% endif %}
       {%- endfor %}
       """;
 
-private FormatTemplate() {}
+  private FormatTemplate() {}
 
   static String of(ChatFormat format) {
-return format.thinking() == null ? of(format, false) : MODE + when("mode.thinks", of(format, true)) + when("not mode.thinks", of(format, false));
-}
+    return format.thinking() == null
+        ? of(format, false)
+        : MODE + when("mode.thinks", of(format, true)) + when("not mode.thinks", of(format, false));
+  }
 
-/** A template whose prompt opens a think block, changed to do so only if {@code think} is true. */
-static String answeringAtOnce(String template, ChatFormat format) {
-return """
+  /**
+   * A template whose prompt opens a think block, changed to do so only if {@code think} is true.
+   */
+  static String answeringAtOnce(String template, ChatFormat format) {
+    return """
         {% set at_once = add_generation_prompt and not (think is defined and think) %}
         {% set add_generation_prompt = add_generation_prompt and not at_once %}
         {% set enable_thinking = true %}
-        """ + template + when("at_once", printed(ChatText.beforeAnswer(format, false)));
-}
+        """
+        + template
+        + when("at_once", printed(ChatText.beforeAnswer(format, false)));
+  }
 
-private static String of(ChatFormat stated, boolean thinks) {
-ChatFormat format = ChatText.inMode(stated, thinks);
+  private static String of(ChatFormat stated, boolean thinks) {
+    ChatFormat format = ChatText.inMode(stated, thinks);
     StringBuilder out = new StringBuilder(printed(format.begin()));
     if (format.defaultSystem() != null) {
       out.append(
@@ -61,11 +68,7 @@ ChatFormat format = ChatText.inMode(stated, thinks);
       out.append(when("message.role == \"" + role + "\"", message(format, role)));
     }
     return out.append("{%- endfor %}\n")
-        .append(
-            when(
-                "add_generation_prompt",
-                printed(
-                    ChatText.beforeAnswer(stated, thinks))))
+        .append(when("add_generation_prompt", printed(ChatText.beforeAnswer(stated, thinks))))
         .append(when("not add_generation_prompt", printed(format.end())))
         .toString();
   }
@@ -83,30 +86,36 @@ ChatFormat format = ChatText.inMode(stated, thinks);
     return "{%- set content = message.content"
         + (turn.trim() ? " | trim" : "")
         + " %}\n"
-        + stripped(turn) + (role == Role.ASSISTANT ? when("not loop.last", earlier(format)) : "") + (role == Role.ASSISTANT && format.reasoning() ? REASONING : "")
+        + stripped(turn)
+        + (role == Role.ASSISTANT ? when("not loop.last", earlier(format)) : "")
+        + (role == Role.ASSISTANT && format.reasoning() ? REASONING : "")
         + before
         + "{{- content }}\n"
         + printed(turn.after());
   }
 
   private static String stripped(Turn turn) {
-return turn.strip() == null ? "" : switch (turn.strip()) {
-case LEADING_NEWLINES -> changed("lstrip('\\n')");
-case TRAILING_SPACE -> changed("rstrip()");
-};
-}
+    return turn.strip() == null
+        ? ""
+        : switch (turn.strip()) {
+          case LEADING_NEWLINES -> changed("lstrip('\\n')");
+          case TRAILING_SPACE -> changed("rstrip()");
+        };
+  }
 
-private static String earlier(ChatFormat format) {
-return switch (ChatText.thinking(format).earlier()) {
-case KEPT -> "";
-case DROPPED -> changed("split('</think>')[-1]");
-case STRIPPED -> changed("split('</think>')[-1].lstrip('\\n')");
-};
-}
+  private static String earlier(ChatFormat format) {
+    return switch (ChatText.thinking(format).earlier()) {
+      case KEPT -> "";
+      case DROPPED -> changed("split('</think>')[-1]");
+      case STRIPPED -> changed("split('</think>')[-1].lstrip('\\n')");
+    };
+  }
 
-private static String changed(String call) { return "{%- set content = content." + call + " %}\n"; }
+  private static String changed(String call) {
+    return "{%- set content = content." + call + " %}\n";
+  }
 
-private static String when(String condition, String body) {
+  private static String when(String condition, String body) {
     return body.isEmpty() ? "" : "{%- if " + condition + " %}\n" + body + "{%- endif %}\n";
   }
 

@@ -39,9 +39,12 @@ final class TemplateProbes {
   }
 
   /** Sets a variable for all further conversations. */
-TemplateProbes with(String variable, boolean value) { variables.put(variable, value); return this; }
+  TemplateProbes with(String variable, boolean value) {
+    variables.put(variable, value);
+    return this;
+  }
 
-private static String date(String pattern) {
+  private static String date(String pattern) {
     String date = pattern;
     for (Map.Entry<String, String> field : DATE_FIELDS.entrySet()) {
       date = date.replace(field.getKey(), field.getValue());

@@ -18,6 +18,12 @@ final class ModelFiles {
   static final String WEIGHTS = "model.safetensors";
   static final String INDEX = "model.safetensors.index.json";
 
+  static final String ADAPTER_CONFIG = "adapter_config.json";
+  static final String ADAPTER_WEIGHTS = "adapter_model.safetensors";
+
+  /** Beside an adapter that Tributary has exported. */
+  static final String ADAPTED_CONFIG = "base_config.json";
+
   /** The last layer of some models of sentence-transformers. */
   static final String DENSE = "2_Dense/";
 
@@ -39,7 +45,8 @@ final class ModelFiles {
           DENSE + CONFIG);
 
   /** Looked for only to explain a refusal. */
-  static final List<String> PICKLES = List.of("pytorch_model.bin", "pytorch_model.bin.index.json");
+  static final List<String> PICKLES =
+      List.of("pytorch_model.bin", "pytorch_model.bin.index.json", "adapter_model.bin");
 
   private static final Pattern SHARD = Pattern.compile("\\w[\\w.-]{0,200}\\.safetensors");
   private static final int MOST_INDEX_BYTES = 8 << 20;
@@ -50,6 +57,9 @@ final class ModelFiles {
   /** Whether a snapshot has its configuration and all its weights. */
   static boolean usable(Path snapshot) throws IOException {
     Predicate<String> there = file -> Files.isRegularFile(snapshot.resolve(file));
+    if (there.test(ADAPTER_CONFIG) && there.test(ADAPTER_WEIGHTS)) {
+      return true;
+    }
     try {
       return there.test(CONFIG)
           && (there.test(WEIGHTS)

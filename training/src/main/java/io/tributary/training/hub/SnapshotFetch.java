@@ -30,12 +30,14 @@ final class SnapshotFetch {
     return commit;
   }
 
-  /** Fetches {@code config.json} alone, and returns the revision's commit. */
+  /**
+   * Fetches {@code config.json} alone, or that of an adapter, and returns the revision's commit.
+   */
   String config(String revision) throws IOException, HubException {
     // Asked for even if cached: a mirror's bare 404 means "no such file" only if it has the commit.
+    Optional<RemoteFile> ofModel = repository.describe(revision, ModelFiles.CONFIG);
     RemoteFile config =
-        repository
-            .describe(revision, ModelFiles.CONFIG)
+        (ofModel.isPresent() ? ofModel : repository.describe(revision, ModelFiles.ADAPTER_CONFIG))
             .orElseThrow(
                 () ->
                     HubException.invalid(
@@ -61,7 +63,8 @@ final class SnapshotFetch {
       return;
     }
     if (!obtain(commit, ModelFiles.INDEX)) {
-      throw noSafetensors(commit);
+      adapterWeights(commit);
+      return;
     }
     List<RemoteFile> lacking = new ArrayList<>();
     long cachedBytes = 0;
@@ -77,6 +80,15 @@ final class SnapshotFetch {
       }
     }
     downloadWeights(lacking, cachedBytes);
+  }
+
+  private void adapterWeights(String commit) throws IOException, HubException {
+    Optional<RemoteFile> weights = repository.describe(commit, ModelFiles.ADAPTER_WEIGHTS);
+    if (weights.isEmpty() || !obtain(commit, ModelFiles.ADAPTER_CONFIG)) {
+      throw noSafetensors(commit);
+    }
+    obtain(commit, ModelFiles.ADAPTED_CONFIG);
+    downloadWeights(List.of(weights.get()), 0);
   }
 
   /** The sizes of all files refuse a model that is too large, before the first of them comes. */

@@ -7,12 +7,14 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.training.chat.ChatFormats;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
+import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.torch.TorchImport;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads jobs as people write them. {@code model.from} is resolved here, once, into sizes and the
@@ -86,7 +89,7 @@ public final class JobFiles {
         sites,
         job ->
             local(job, directory)
-                .map(found -> fromDirectory(job, found))
+                .map(found -> fromDirectory(job, found, directory))
                 .orElseGet(() -> fromHub(job)));
   }
 
@@ -117,7 +120,30 @@ public final class JobFiles {
           "model.from is %s, which is no directory and no name on the Hugging Face hub: write OWNER/MODEL, or the path of a directory with config.json"
               .formatted(job.from()));
     }
-    String key = job.from() + "@" + job.revision();
+    Snapshot snapshot = fetch(job.from(), job.revision());
+    return AdapterConfig.isIn(snapshot.directory())
+        ? fromAdapter(job, snapshot.directory(), snapshot.commit(), List.of())
+        : TorchImport.of(
+            snapshot.directory(), job.from(), snapshot.commit(), job.classes(), job.head());
+  }
+
+  private static BaseImport fromAdapter(
+      UnresolvedJob job, Path adapter, @Nullable String commit, List<Path> places) {
+    AdapterBase base = new AdapterBase(adapter, places, JobFiles::fetch);
+    progress.accept("merges " + job.from() + " into its base");
+    return base.merged(job, commit);
+  }
+
+  private static void requireSupported(Path snapshot) {
+    if (AdapterConfig.isIn(snapshot)) {
+      var unusedChecked = new AdapterConfig(snapshot);
+    } else {
+      TorchImport.requireSupported(snapshot);
+    }
+  }
+
+  private static Snapshot fetch(String name, @Nullable String revision) {
+    String key = name + "@" + revision;
     boolean fetches = !FETCHED.containsKey(key);
     Snapshot snapshot =
         FETCHED.computeIfAbsent(
@@ -125,21 +151,20 @@ public final class JobFiles {
             any ->
                 Hub.fromEnvironment()
                     .fetch(
-                        job.from(),
-                        job.revision(),
+                        name,
+                        revision,
                         (file, done, total) ->
                             progress.accept(
                                 "downloads %s: %d of %d MB"
                                     .formatted(file, done / 1_000_000, total / 1_000_000)),
-                        TorchImport::requireSupported));
+                        JobFiles::requireSupported));
     if (fetches) {
-      progress.accept("checks " + job.from());
+      progress.accept("checks " + name);
     }
-    return TorchImport.of(
-        snapshot.directory(), job.from(), snapshot.commit(), job.classes(), job.head());
+    return snapshot;
   }
 
-  private static BaseImport fromDirectory(UnresolvedJob job, Path directory) {
+  private static BaseImport fromDirectory(UnresolvedJob job, Path directory, Path ofJob) {
     if (job.revision() != null) {
       throw job.refused(
           "model.revision is stated but model.from is the directory "
@@ -149,10 +174,16 @@ public final class JobFiles {
     ModelDirectory ours = ModelDirectory.at(directory);
     if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {
       return MergedBase.of(ours, job.from(), job.classes(), job.head());
-    } else if (Files.exists(directory.resolve("adapter_config.json"))
-        || !Files.exists(directory.resolve("config.json"))) {
+    } else if (AdapterConfig.isIn(directory)) {
+      return fromAdapter(
+          job, directory, null, List.of(directory.resolve(".."), ofJob, Path.of("")));
+    } else if (Files.exists(directory.resolve("adapter_config.json"))) {
       throw job.refused(
-          "model.from is the directory %s, which holds no whole model: name one with config.json and safetensors (merge an adapter first), or a model of Tributary's"
+          "model.from is the directory %s, which holds both an adapter and a whole model: move one of them elsewhere"
+              .formatted(directory));
+    } else if (!Files.exists(directory.resolve("config.json"))) {
+      throw job.refused(
+          "model.from is the directory %s, which holds no whole model: name one with config.json and safetensors, a PEFT adapter, or a model of Tributary's"
               .formatted(directory));
     }
     return TorchImport.of(directory, job.from(), null, job.classes(), job.head());

@@ -14,6 +14,7 @@ import io.tributary.training.backend.BackendKind;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.finetune.MemoryNeed.Engine;
 import io.tributary.training.hub.Hub;
+import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.pretrained.internal.bases.BaseOutline;
@@ -114,6 +115,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
       return Optional.of(job.from())
           .filter(Hub::isName)
           .map(name -> Hub.fromEnvironment().fetchConfig(name, job.revision()))
+          .filter(snapshot -> !AdapterConfig.isIn(snapshot))
           .map(snapshot -> new Source(BaseOutline.in(snapshot), false));
     }
     ModelDirectory ours = ModelDirectory.at(local.get());
@@ -124,7 +126,7 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
           .map(outline -> new Source(outline, imported.isEmpty()));
     }
     return local
-        .filter(found -> Files.exists(found.resolve("config.json")))
+        .filter(found -> Files.exists(found.resolve("config.json")) && !AdapterConfig.isIn(found))
         .map(found -> new Source(BaseOutline.in(found), false));
   }
 

@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeAll;
@@ -111,7 +112,10 @@ class ChatOracleTest {
         derived.size() + " of " + templates.size() + " are reproduced: " + derived.keySet());
     derived.forEach(
         (name, format) -> {
-if (format.thinking() != null) { compareThinking(softly, name, format); return; }
+          if (format.thinking() != null) {
+            compareThinking(softly, name, format);
+            return;
+          }
           TemplateProbes exported = new TemplateProbes(FormatTemplate.of(format), Map.of());
           for (int i : written(format)) {
             List<Message> messages = conversations.get(i);
@@ -136,52 +140,82 @@ if (format.thinking() != null) { compareThinking(softly, name, format); return; 
         });
     softly.assertAll();
     assertThat(derived).containsKeys("gemma", "mistral_v3", "phi3", "llama3");
-    for (String name : List.of("smollm2", "llama3_2", "qwen2_5", "qwen3", "gemma3", "mistral", "smollm3", "deepseek_r1_distill", "qwen3_thinking_2507")) {
+    for (String name :
+        List.of(
+            "smollm2",
+            "llama3_2",
+            "qwen2_5",
+            "qwen3",
+            "gemma3",
+            "mistral",
+            "smollm3",
+            "deepseek_r1_distill",
+            "qwen3_thinking_2507")) {
       assertThat(derived.get(name).system()).as(name).isNotNull();
       assertThat(derived.get(name).assistant().reserved()).as(name).isEmpty();
     }
   }
 
   private static void compareThinking(SoftAssertions softly, String name, ChatFormat format) {
-JsonNode expected = templates.get(name);
-TemplateProbes exported = new TemplateProbes(FormatTemplate.of(format), Map.of());
-Predicate<Message> thought = message -> message.role() == Role.ASSISTANT && message.content().contains("</think>");
-for (int i : written(format)) {
-List<Message> messages = conversations.get(i);
-Message last = messages.get(messages.size() - 1);
-var text = softly.assertThat(ChatText.of(format, messages).text()).as("%s %d", name, i).isEqualTo(exported.text(messages));
-if (thought.test(last) && format.thinking().earlier() != ChatFormat.Earlier.KEPT) {
-text.contains(last.content());
-} else {
-text.isEqualTo(expected.get(messages.stream().anyMatch(thought) ? "texts" : "texts at once").get(i).asText());
-}
-if (last.role() == Role.USER) {
-softly.assertThat(ChatText.prompt(format, messages, true).text()).as("%s %d", name, i)
-.isEqualTo(expected.get("thinking").get(i).asText()).isEqualTo(exported.with("think", true).prompt(messages, false));
-}
-}
-}
+    JsonNode expected = templates.get(name);
+    TemplateProbes exported = new TemplateProbes(FormatTemplate.of(format), Map.of());
+    Predicate<Message> thought =
+        message -> message.role() == Role.ASSISTANT && message.content().contains("</think>");
+    for (int i : written(format)) {
+      List<Message> messages = conversations.get(i);
+      Message last = messages.get(messages.size() - 1);
+      var text =
+          softly
+              .assertThat(ChatText.of(format, messages).text())
+              .as("%s %d", name, i)
+              .isEqualTo(exported.text(messages));
+      if (thought.test(last) && format.thinking().earlier() != ChatFormat.Earlier.KEPT) {
+        text.contains(last.content());
+      } else {
+        text.isEqualTo(
+            expected
+                .get(messages.stream().anyMatch(thought) ? "texts" : "texts at once")
+                .get(i)
+                .asText());
+      }
+      if (last.role() == Role.USER) {
+        softly
+            .assertThat(ChatText.prompt(format, messages, true).text())
+            .as("%s %d", name, i)
+            .isEqualTo(expected.get("thinking").get(i).asText())
+            .isEqualTo(exported.with("think", true).prompt(messages, false));
+      }
+    }
+  }
 
-@ParameterizedTest
-@ValueSource(strings = {"smollm3", "deepseek_r1_distill", "qwen3_thinking_2507"})
-void aReasoningModelHasTheTokensAndTargetsOfTransformers(String name) throws IOException {
-JsonNode cases = Json.MAPPER.readTree(directory.resolve(name + ".targets").toFile());
-assertThat(cases).hasSize(2);
-try (ChatEncoder encoder = ChatEncoder.toTalk(model(name, ""), directory)) {
-cases.forEachEntry((answer, expected) -> {
-Message question = Message.of(Role.USER, "Why?");
-ChatTokens ours = encoder.written(List.of(question, Message.of(Role.ASSISTANT, answer)));
-assertThat(Json.of(ours.ids())).isEqualTo(expected.get("input_ids").toString());
-// Their mask goes on behind the end of the turn, and may cover an empty think block.
-int first = answer.contains("</think>") ? 0 : encoder.prompt(List.of(question), false).length;
-int end = IntStream.of(ours.ids()).boxed().toList().lastIndexOf(encoder.endOfTurn());
-assertThat(ours.targets().stream().toArray()).as(answer).isNotEmpty()
-.isEqualTo(IntStream.rangeClosed(first, end).filter(i -> expected.get("assistant_masks").get(i).asInt() == 1).toArray());
-});
-}
-}
+  @ParameterizedTest
+  @ValueSource(strings = {"smollm3", "deepseek_r1_distill", "qwen3_thinking_2507"})
+  void aReasoningModelHasTheTokensAndTargetsOfTransformers(String name) throws IOException {
+    JsonNode cases = Json.MAPPER.readTree(directory.resolve(name + ".targets").toFile());
+    assertThat(cases).hasSize(2);
+    try (ChatEncoder encoder = ChatEncoder.toTalk(model(name, ""), directory)) {
+      cases.forEachEntry(
+          (answer, expected) -> {
+            Message question = Message.of(Role.USER, "Why?");
+            ChatTokens ours =
+                encoder.written(List.of(question, Message.of(Role.ASSISTANT, answer)));
+            assertThat(Json.of(ours.ids())).isEqualTo(expected.get("input_ids").toString());
+            // Their mask goes on behind the end of the turn, and may cover an empty think block.
+            int first =
+                answer.contains("</think>") ? 0 : encoder.prompt(List.of(question), false).length;
+            int end = IntStream.of(ours.ids()).boxed().toList().lastIndexOf(encoder.endOfTurn());
+            assertThat(ours.targets().stream().toArray())
+                .as(answer)
+                .isNotEmpty()
+                .isEqualTo(
+                    IntStream.rangeClosed(first, end)
+                        .filter(i -> expected.get("assistant_masks").get(i).asInt() == 1)
+                        .toArray());
+          });
+    }
+  }
 
-private static int[] written(ChatFormat format) {
+  private static int[] written(ChatFormat format) {
     return IntStream.range(0, conversations.size())
         .filter(i -> ChatText.objection(format, conversations.get(i)).isEmpty())
         .toArray();
@@ -216,7 +250,9 @@ private static int[] written(ChatFormat format) {
     "smollm2,",
     "llama3_2,",
     "qwen2_5,",
-    "qwen3,", "qwen3_thinking_2507,", "deepseek_r1_distill,",
+    "qwen3,",
+    "qwen3_thinking_2507,",
+    "deepseek_r1_distill,",
     "mistral,",
     "gemma3,",
     "llama3_2,plain",

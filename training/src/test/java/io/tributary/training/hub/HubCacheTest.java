@@ -90,4 +90,18 @@ class HubCacheTest extends HubFixture {
         .hasMessageContaining("HF_HUB_OFFLINE");
     assertThat(server.requests).isEmpty();
   }
+
+  @Test
+  void anAdapterIsFetchedAndThenServesOffline() {
+    server.files.clear();
+    server.put("adapter_config.json", "{}");
+    server.put("base_config.json", "{}");
+    server.files.put("adapter_model.safetensors", server.weights);
+    Snapshot snapshot = fetch();
+    assertThat(snapshot.directory().resolve("adapter_model.safetensors"))
+        .hasBinaryContent(server.weights);
+    assertThat(snapshot.directory().resolve("base_config.json")).exists();
+    environment.put("HF_HUB_OFFLINE", "1");
+    assertThat(fetch()).isEqualTo(snapshot);
+  }
 }

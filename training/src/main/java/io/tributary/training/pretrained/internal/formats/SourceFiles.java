@@ -117,6 +117,13 @@ public final class SourceFiles {
     return files;
   }
 
+  /** Only the small files that a directory has. */
+  public static SourceFiles withoutWeights(Path directory) {
+    SourceFiles files = new SourceFiles(directory);
+    SMALL.stream().filter(name -> Files.exists(files.path(name))).forEach(files::add);
+    return files;
+  }
+
   /** Only the settings that lie beside a tokenizer. */
   public static SourceFiles beside(Path tokenizer) {
     SourceFiles files = new SourceFiles(tokenizer.resolveSibling(""));

@@ -1,0 +1,113 @@
+package io.tributary.training.chat;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Turn;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.store.NewTarget;
+import io.tributary.training.chat.Message.Role;
+import io.tributary.training.pretrained.ChatFiles;
+import io.tributary.training.tokens.ByteVocabulary;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The file by which Ollama imports a GGUF file. Ollama runs no Jinja, so it has the chat format as
+ * a Go template.
+ */
+public final class Modelfile {
+  private static final String NAME = "Modelfile";
+
+  private Modelfile() {}
+
+  /** Writes it beside a GGUF file, under a name that overwrites nothing, and returns that. */
+  public static Path write(TextModelConfig model, Path tokenizer, Path gguf) throws IOException {
+    String name = String.valueOf(gguf.getFileName());
+    String from = name.matches("[\\w.-]+") ? "./" + name : "\"./" + name + "\"";
+    byte[] text =
+        ("FROM " + from + "\n" + settings(model, tokenizer)).getBytes(StandardCharsets.UTF_8);
+    Path file = gguf.resolveSibling(NAME);
+    for (int taken = 1; Files.exists(file, LinkOption.NOFOLLOW_LINKS); taken++) {
+      if (Files.isRegularFile(file)
+          && Files.size(file) == text.length
+          && Arrays.equals(Files.readAllBytes(file), text)) {
+        return file;
+      }
+      file = gguf.resolveSibling(name + (taken == 1 ? "." : "." + taken + ".") + NAME);
+    }
+    NewTarget.file(file, out -> out.write(text));
+    return file;
+  }
+
+  private static String settings(TextModelConfig model, Path tokenizer) {
+    // Ollama's own penalty would make even greedy answers differ from ours.
+    String sampling = "PARAMETER repeat_penalty 1\n";
+    if (ChatEncoder.readsBytes(model) && model.vocabularySize() == ByteVocabulary.SIZE) {
+      return "TEMPLATE \"\"\"{{ .Prompt }}\"\"\"\n" + sampling;
+    }
+    ChatFiles files = ChatFiles.of(model, tokenizer);
+    Optional<ChatFormat> known = new ChatExport(model, files).format();
+    if (known.isEmpty() && files.template().isPresent()) {
+      return "# The model's chat template could not be translated, so Ollama chooses one.\n"
+          + sampling;
+    }
+    ChatFormat plain = ChatFormats.plain(files);
+    ChatFormat format = known.orElse(plain);
+    return "TEMPLATE \"\"\""
+        + template(format, plain.begin())
+        + "\"\"\"\n"
+        + sampling
+        + ChatFormats.endOfTurn(format, files.tokenizer().added())
+            .map(Map.Entry::getValue)
+            .filter(
+                token -> token.matches("[^\"\\p{Cntrl}]+")) // the GGUF file names the others too
+            .map(token -> "PARAMETER stop \"" + token + "\"\n")
+            .orElse("");
+  }
+
+  /** Leaves out {@code added}, the begin token that Ollama's tokenizer puts first. */
+  static String template(ChatFormat stated, String added) {
+    ChatFormat format = ChatText.inMode(stated, false);
+    StringBuilder out = new StringBuilder("{{- $afterSystem := false }}\n");
+    out.append(
+        printed(format.begin().substring(format.begin().startsWith(added) ? added.length() : 0)));
+    if (format.defaultSystem() != null) {
+      out.append(
+          when(
+              "not .System",
+              printed(format.system().before() + format.defaultSystem() + format.system().after())
+                  + "{{- $afterSystem = true }}\n"));
+    }
+    out.append("{{- range .Messages }}\n");
+    for (Role role : Role.values()) {
+      // A template cannot refuse, so a system message without a place becomes the user's.
+      Turn turn = Objects.requireNonNullElse(ChatText.turn(format, role), format.user());
+      String before =
+          role == Role.USER && format.systemInUser()
+              ? when("not $afterSystem", printed(turn.before()))
+              : printed(turn.before());
+      out.append(
+          when("eq .Role \"" + role + "\"", before + "{{- .Content }}\n" + printed(turn.after())));
+    }
+    return out.append("{{- $afterSystem = eq .Role \"system\" }}\n{{- end }}\n")
+        .append(printed(ChatText.beforeAnswer(stated, false)))
+        .toString()
+        .strip();
+  }
+
+  private static String when(String condition, String body) {
+    return "{{- if " + condition + " }}\n" + body + "{{- end }}\n";
+  }
+
+  /** As a literal on one line, so that no text of a model can end the template or act in it. */
+  private static String printed(String text) {
+    return text.isEmpty() ? "" : "{{- " + TextNode.valueOf(text) + " }}\n";
+  }
+}

@@ -1,0 +1,160 @@
+package io.tributary.training.peft;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.BaseFiles;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.store.Json;
+import io.tributary.training.pretrained.ClassNames;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.formats.Malformed;
+import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.internal.heads.StatedClasses;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes a whole Hugging Face model of a PEFT adapter and its base. */
+public final class AdapterMerge {
+  /** In our own exports: the configuration of the adapted model, with the names of its classes. */
+  static final String OWN_CONFIG = "base_config.json";
+
+  /** The name stays in a base model's file, and tells there that an adapter was merged. */
+  private static final String WEIGHTS = "merged-adapter.safetensors";
+
+  private static final Logger LOG = LoggerFactory.getLogger(AdapterMerge.class);
+
+  private AdapterMerge() {}
+
+  /** Whether a base model was made here. */
+  public static boolean made(BaseModel base) {
+    return SourceFiles.packedIn(BaseFiles.locate(base)).has(WEIGHTS);
+  }
+
+  /**
+   * Writes the merged model into a directory, in float32.
+   *
+   * @param classes the job's; they name the outputs of a classifier whose files do not
+   */
+  public static void write(
+      AdapterConfig adapter, SourceFiles base, @Nullable List<String> classes, Path out)
+      throws IOException {
+    if (!Files.exists(adapter.path(AdapterConfig.WEIGHTS))) {
+      throw Malformed.unsupported(
+          adapter.path(AdapterConfig.WEIGHTS),
+          "it is missing, and a pickle (adapter_model.bin) can run code and is never read: save the adapter as safetensors");
+    }
+    HuggingFaceConfig ofBase = base.json(SourceFiles.CONFIG);
+    if (ofBase.has("quantization_config")) {
+      throw adapter.refusedBase("that model is quantized: name its original there");
+    }
+    ObjectNode config =
+        Stream.of(OWN_CONFIG, SourceFiles.CONFIG)
+            .map(adapter::path)
+            .filter(Files::exists)
+            .findFirst()
+            .map(HuggingFaceConfig::read)
+            .orElse(ofBase)
+            .keys();
+    config.put("dtype", "float32").put("torch_dtype", "float32").remove("quantization_config");
+    Files.createDirectories(out);
+    try (TensorFile changes = SafetensorsFile.open(adapter.path(AdapterConfig.WEIGHTS));
+        TensorFile stored = base.tensors()) {
+      SortedMap<String, LazyTensor> tensors =
+          new MergedTensors(adapter, changes, stored, config).all();
+      BaseModel.objectionToSize(
+              adapter.base() + ", merged into float32,",
+              tensors.values().stream().mapToLong(LazyTensor::bytes).sum())
+          .ifPresent(
+              why -> {
+                throw UserErrorException.usage(why);
+              });
+      if (adapter.classifies()) {
+        describeHead(adapter, tensors, classes, config);
+      }
+      try (OutputStream file =
+          new BufferedOutputStream(Files.newOutputStream(out.resolve(WEIGHTS)), 1 << 18)) {
+        LazyTensor.write(tensors, file);
+      }
+      ObjectNode index = Json.MAPPER.createObjectNode();
+      ObjectNode places = index.putObject("weight_map");
+      tensors.keySet().forEach(name -> places.put(name, WEIGHTS));
+      Files.writeString(out.resolve("model.safetensors.index.json"), index.toString());
+    }
+    for (Map.Entry<String, byte[]> file : smallFiles(adapter, base).entrySet()) {
+      Files.createDirectories(out.resolve(file.getKey()).getParent());
+      Files.write(out.resolve(file.getKey()), file.getValue());
+    }
+    Files.writeString(out.resolve(SourceFiles.CONFIG), config.toString());
+  }
+
+  /** The adapter's tokenizer and chat template take the place of the base's. */
+  private static Map<String, byte[]> smallFiles(AdapterConfig adapter, SourceFiles base) {
+    SourceFiles own = SourceFiles.withoutWeights(adapter.path(""));
+    Map<String, byte[]> files = base.smallContents();
+    if (own.json(SourceFiles.TOKENIZER_CONFIG).has("chat_template")) {
+      files.remove("chat_template.jinja");
+    }
+    if (own.has("vocab.txt") || own.has("vocab.json")) {
+      files.remove(SourceFiles.TOKENIZER);
+    }
+    files.putAll(own.smallContents());
+    return files;
+  }
+
+  private static void describeHead(
+      AdapterConfig adapter,
+      Map<String, LazyTensor> tensors,
+      @Nullable List<String> classes,
+      ObjectNode config) {
+    int outputs =
+        Stream.of("classifier.weight", "classifier.out_proj.weight", "score.weight")
+            .map(tensors::get)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    Malformed.unsupported(
+                        adapter.path(AdapterConfig.WEIGHTS),
+                        "task_type is "
+                            + adapter.task()
+                            + " but there is no tensor classifier.weight or score.weight: "
+                            + AdapterConfig.ADVICE))
+            .rows();
+    String ending =
+        adapter.task().equals("SEQ_CLS") ? "ForSequenceClassification" : "ForTokenClassification";
+    String stated = config.path("architectures").path(0).asText();
+    config
+        .putArray("architectures")
+        .add(stated.replaceFirst("(For[A-Z]\\w*|LMHeadModel|Model)$", "") + ending);
+    JsonNode names = config.path("id2label");
+    if (stated.endsWith(ending)
+        && names.size() == outputs
+        && !names.path("0").asText().equals(StatedClasses.placeholder(0))) {
+      return;
+    }
+    boolean named = classes != null && classes.size() == outputs;
+    if (named) {
+      LOG.warn(
+          "the adapter does not name its classes, so its outputs are taken as {}, in this order",
+          OneLine.of(String.valueOf(classes)));
+    }
+    config
+        .remove(List.of("num_labels", "_num_labels"))
+        .setAll(ClassNames.keys(named ? classes : null, outputs));
+  }
+}
