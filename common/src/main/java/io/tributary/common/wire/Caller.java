@@ -48,6 +48,9 @@ public record Caller(
   /** The same for a base model with a chat format. */
   public static final String CHAT = "chat/1";
 
+  /** The same for a chat format with {@code thinking} or {@code strip}. */
+  public static final String CHAT_2 = "chat/2";
+
   /** The same for entities, pairs of texts, several labels and numbers. */
   public static final String TEXT_TASKS = "text-tasks/1";
 
@@ -84,6 +87,7 @@ public record Caller(
           ANALYSES_2,
           BASE_MODELS,
           CHAT,
+          CHAT_2,
           CORRECTIONS,
           TEXT_TASKS,
           PEFT,
@@ -117,6 +121,7 @@ public record Caller(
           ANALYSES_2,
           BASE_MODELS,
           CHAT,
+          CHAT_2,
           CORRECTIONS,
           TEXT_TASKS,
           PEFT,

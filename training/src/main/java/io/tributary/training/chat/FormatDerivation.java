@@ -161,7 +161,7 @@ final class FormatDerivation {
         .map(earlier -> new Thinking(opening, earlier, null, null, null))
         .filter(each -> agreesOn(Kinds.with(format, "thinking", each), thought))
         .findFirst()
-        .filter(each -> !each.equals(ChatText.thinking(format)))
+        .filter(each -> format.reasoning() || !each.equals(ChatText.thinking(format)))
         .orElse(null);
   }
 

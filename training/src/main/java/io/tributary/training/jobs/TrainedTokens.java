@@ -87,7 +87,9 @@ final class TrainedTokens {
             .map(turn -> turn.before() + turn.after())
             .collect(
                 Collectors.joining(
-                    "", format.begin(), format.reasoning() ? "<think></think>" : ""));
+                    "",
+                    format.begin(),
+                    format.reasoning() || format.thinking() != null ? "<think></think>" : ""));
     Map<Integer, String> added = new TreeMap<>(ChatFiles.of(model.base()).tokenizer().added());
     added
         .entrySet()

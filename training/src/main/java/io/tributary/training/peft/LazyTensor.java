@@ -130,21 +130,22 @@ record LazyTensor(List<Long> shape, Source source) {
     byte[] json = Json.MAPPER.writeValueAsBytes(header);
     byte[] padding =
         " ".repeat(Math.floorMod(-json.length, Long.BYTES)).getBytes(StandardCharsets.UTF_8);
-    out.write(buffer(Long.BYTES).putLong((long) json.length + padding.length).array());
+    out.write(
+        ByteBuffer.allocate(Long.BYTES)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .putLong((long) json.length + padding.length)
+            .array());
     out.write(json);
     out.write(padding);
     for (LazyTensor tensor : tensors.values()) {
       float[] values = new float[tensor.columns()];
-      ByteBuffer bytes = buffer(values.length * Float.BYTES);
+      ByteBuffer bytes = ByteBuffer.allocate(values.length * Float.BYTES);
+      bytes.order(ByteOrder.LITTLE_ENDIAN);
       for (int row = 0, rows = tensor.rows(); row < rows; row++) {
         tensor.source.read(row, values);
         bytes.asFloatBuffer().put(values);
         out.write(bytes.array());
       }
     }
-  }
-
-  private static ByteBuffer buffer(int bytes) {
-    return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 }

@@ -201,6 +201,7 @@ final class MergedTensors {
     }
     String shorter = name.substring(name.indexOf('.') + 1);
     return roots.contains(root(shorter))
+            || (shorter.startsWith("pooler.") && roots.contains("encoder.layer"))
         ? shorter
         : merged.keySet().stream()
             .filter(longer -> longer.substring(longer.indexOf('.') + 1).equals(name))

@@ -5,6 +5,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.SummedValues;
+import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
@@ -50,7 +51,7 @@ public record SiteVersion(List<String> capabilities) {
                         ? Caller.TRAINER_SETTINGS
                         : null,
                     job.model().base() != null && job.model().base().chatFormat() != null
-                        ? Caller.CHAT
+                        ? chat(job.model().base().chatFormat())
                         : null)
                 .filter(needed -> needed != null && !capabilities.contains(needed))
                 .findFirst();
@@ -67,6 +68,14 @@ public record SiteVersion(List<String> capabilities) {
         || job.sites() != null
         || job.purpose() != null
         || job.reference() != null;
+  }
+
+  private static String chat(ChatFormat format) {
+    return format.thinking() != null
+            || Stream.of(format.system(), format.user(), format.assistant())
+                .anyMatch(turn -> turn != null && turn.strip() != null)
+        ? Caller.CHAT_2
+        : Caller.CHAT;
   }
 
   private static boolean needsPeft(ModelSpec model) {

@@ -6,10 +6,12 @@ import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.Caller;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class SiteVersionTest {
@@ -46,5 +48,29 @@ class SiteVersionTest {
     assertThat(new SiteVersion(List.of(Caller.BASE_MODELS)).objection(job))
         .contains("its client lacks trained-tokens/1: this site must upgrade Tributary");
     assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job)).isEmpty();
+  }
+
+  @Test
+  void anOlderSiteIsLeftOutOnlyIfTheChatFormatHasNewKeys() {
+    JobSpec plain = job("kind: lora");
+    Function<ChatFormat, JobSpec> job =
+        format ->
+            Kinds.with(
+                plain,
+                "model",
+                Kinds.with(
+                    plain.model(),
+                    "base",
+                    Kinds.with(plain.model().base(), "chat-format", format)));
+    ChatFormat basic = ChatFormat.chatMl("");
+    JobSpec thinking =
+        job.apply(
+            Kinds.with(
+                basic, "thinking", new ChatFormat.Thinking("<think>", null, null, null, null)));
+    SiteVersion older = new SiteVersion(List.of(Caller.BASE_MODELS, Caller.CHAT));
+    assertThat(older.objection(job.apply(basic))).isEmpty();
+    assertThat(older.objection(thinking).orElseThrow()).contains("chat/2");
+    assertThat(new SiteVersion(Caller.CAPABILITIES).objection(JobSpec.fromJson(thinking.toJson())))
+        .isEmpty();
   }
 }
