@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
+import io.tributary.client.internal.terms.ComputeChoices;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Checks;
@@ -54,11 +55,11 @@ public record SiteTraining(Integer steps, Integer threads, String precision, Str
   }
 
   BackendKind backendOrDefault() {
-    return backend == null ? BackendKind.ofProcess() : BackendKind.of(BACKEND, backend);
+    return ComputeChoices.backend(backend);
   }
 
   Precision precisionOrAuto() {
-    return precision == null ? Precision.AUTO : Precision.of(PRECISION, precision);
+    return ComputeChoices.precision(precision);
   }
 
   /**

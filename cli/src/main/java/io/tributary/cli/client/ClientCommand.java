@@ -58,6 +58,7 @@ final class ClientCommand extends Noun {
         Approve.class,
         Refuse.class,
         Data.class,
+        CompareCommand.class,
         PrivacyCommand.Budget.class,
         ClientRestoreCommand.class,
         ReceiptsCommand.class);

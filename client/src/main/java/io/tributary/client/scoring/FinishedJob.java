@@ -1,5 +1,7 @@
 package io.tributary.client.scoring;
 
+import static io.tributary.client.internal.storage.FinishedModels.JOB_FILE;
+
 import io.tributary.client.SiteConfig;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.SiteLog;
@@ -36,7 +38,6 @@ import org.jspecify.annotations.Nullable;
  * @param rounds how many the federation completed
  */
 public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant began) {
-  private static final String JOB_FILE = "job.json";
 
   /** The job that a site has kept with a model. Earlier releases kept none. */
   public static Optional<JobSpec> beside(Path model) {

@@ -205,8 +205,10 @@ public final class TestScores {
       default ->
           lines.add("Loss and accuracy are means over " + predictions() + " predicted tokens.");
     }
-    if (scores.values().stream().anyMatch(score -> score.interval() == null)) {
-      lines.add("A score has no interval if the records are too few, or too much alike.");
+    if (Stream.concat(scores.values().stream(), baseScores.values().stream())
+        .anyMatch(score -> score.interval() == null)) {
+      lines.add(
+          "A score has no interval if the records are too few, or if resampling them does not move it.");
     }
     return lines;
   }

@@ -59,6 +59,9 @@ import org.slf4j.LoggerFactory;
 public final class FinishedModels {
   private static final Logger LOG = LoggerFactory.getLogger(FinishedModels.class);
 
+  /** The job beside its model, byte for byte, so that the site can train it again alone. */
+  public static final String JOB_FILE = "job.json";
+
   /** Most models that are on their way at once. */
   private static final int MAX_WANTED = 16;
 
@@ -219,6 +222,8 @@ public final class FinishedModels {
       directory.keepOnly(Set.of());
       throw new IOException("its weights are not those that the signed log names");
     }
+    DurableFiles.writeOwnerOnly(
+        directory.path().resolve(JOB_FILE), known.model.getJobJson().toByteArray());
     trainer.equip(known.job, directory.path());
     BaseModel base = known.job.model().base();
     if (base != null) {
