@@ -4,13 +4,17 @@ import io.tributary.client.scoring.ModelComparison;
 import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.ReportOrigin;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.CertificateFiles;
-import io.tributary.coordinator.JobSheet;
+import io.tributary.common.tls.TlsMaterial;
+import io.tributary.coordinator.internal.reports.JobReport;
+import io.tributary.coordinator.store.HomeLedger;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.training.ModelEngines;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,17 +90,21 @@ public record RunOutcome(
                 options.threadsPerWorker(),
                 backend().map(name -> ", back end " + name).orElse(""),
                 options.dataName());
-    return JobSheet.report(
-            out.resolve("coordinator"),
-            out.resolve("certs").resolve(CertificateFiles.ROOT),
-            options.job().name(),
-            ReportOrigin.facts(
-                how
-                    + warnings.stream()
-                        .map(warning -> ". Warning: " + warning)
-                        .collect(Collectors.joining())),
-            out.resolve("report.html"),
-            true)
+    Map<String, Sheet.Cell> about =
+        ReportOrigin.facts(
+            how
+                + warnings.stream()
+                    .map(warning -> ". Warning: " + warning)
+                    .collect(Collectors.joining()));
+    Path home = out.resolve("coordinator");
+    X509Certificate root =
+        TlsMaterial.loadRoot(out.resolve("certs").resolve(CertificateFiles.ROOT));
+    List<Sheet.Section> compared = comparison == null ? List.of() : comparison.sections();
+    return HomeLedger.read(
+            home,
+            ledger ->
+                new JobReport(home, ledger, options.job().name(), root)
+                    .write(about, compared, out.resolve("report.html"), true))
         .get(0);
   }
 }

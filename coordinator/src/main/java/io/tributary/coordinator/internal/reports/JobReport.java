@@ -58,6 +58,12 @@ public final class JobReport {
   }
 
   public List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
+    return write(about, List.of(), html, replace);
+  }
+
+  /** The same with further results of a trained model, which stand first below the head. */
+  public List<Path> write(
+      Map<String, Cell> about, List<Section> results, Path html, boolean replace) {
     if (row.spec().analysis() != null) {
       return analysis(about).write(html, replace, Map.of());
     }
@@ -65,7 +71,9 @@ public final class JobReport {
         html.resolveSibling("tensorboard")
             .resolve(row.runId())
             .resolve("events.out.tfevents.0.tributary");
-    return sheet(about).write(html, replace, Map.of(events, TensorBoardEvents.of(history)));
+    List<Section> sections = new ArrayList<>(sheet(about).sections());
+    sections.addAll(1, results);
+    return new Sheet(sections).write(html, replace, Map.of(events, TensorBoardEvents.of(history)));
   }
 
   private Sheet analysis(Map<String, Cell> about) {
