@@ -2,9 +2,11 @@
 
 import importlib
 import importlib.metadata
+import json
 import random
 from collections.abc import Iterator, Sequence
 from enum import Enum
+from pathlib import Path
 from typing import Any, TypedDict
 
 # By name, so that checking this file needs none of them.
@@ -53,12 +55,22 @@ def padded(rows: Sequence[list[int]], filling: int) -> Any:
     return torch.tensor([row + [filling] * (width - len(row)) for row in rows])
 
 
+def embeds_by_mean(name: str) -> bool:
+    """Whether sentence-transformers has trained the checkpoint for the mean of its tokens."""
+    file = transformers.utils.cached_file(name, "1_Pooling/config.json", _raise_exceptions_for_missing_entries=False)
+    return bool(file and json.loads(Path(file).read_text("utf-8")).get("pooling_mode_mean_tokens"))
+
+
 class Model:
     """With SDPA, fused AdamW, and no dropout, which Tributary has not either."""
 
-    def __init__(self, name: str, head: Head, classes: int = 0, *, lora: bool, bfloat16: bool = False) -> None:
-        torch.manual_seed(0)
+    def __init__(self, name: str, head: Head, classes: int = 0, *, lora: bool, bfloat16: bool = False, seed: int = 0) -> None:
+        torch.manual_seed(seed)
         self.head, self.bfloat16 = head, bfloat16
+        self.present: Any = None
+        averages = head is Head.SEQ_CLS and classes > 0 and embeds_by_mean(name)
+        if averages:  # Tributary's head is one linear layer without a pooler, as a tagger has it
+            head = Head.TOKEN_CLS
         self.network = getattr(transformers, head.value).from_pretrained(
             name,
             # Weights that are trained stay float32, and autocast rounds them.
@@ -66,15 +78,22 @@ class Model:
             attn_implementation="sdpa",
             **({"num_labels": classes} if classes else {}),
         )
+        if averages:
+            self.network.dropout.register_forward_hook(lambda _module, _given, states: self.normalized_mean(states))
         if lora:
             rules = peft.LoraConfig(r=8, lora_alpha=16, target_modules="all-linear", task_type=head.name)
             if head is Head.TOKEN_CLS:  # "all-linear" would take this head for a layer
                 rules.exclude_modules = {"classifier"}
+            elif getattr(self.network.base_model, "pooler", None):  # Tributary adapts only the blocks
+                rules.exclude_modules = {"pooler.dense"}
             self.network = peft.get_peft_model(self.network, rules)
         self.network.eval()
         self.trained = [tensor for tensor in self.network.parameters() if tensor.requires_grad]
         for tensor in self.trained:
             tensor.data = tensor.data.float()
+
+    def normalized_mean(self, states: Any) -> Any:
+        return torch.nn.functional.layer_norm((states * self.present[..., None]).sum(1), states.shape[-1:], eps=1e-12)
 
     def optimizer(self, rate: float) -> Any:
         return torch.optim.AdamW(self.trained, lr=rate, fused=True)
@@ -88,7 +107,8 @@ class Model:
             targets = targets[:, int((targets >= 0).any(0).int().argmax()) :]
             options = {"logits_to_keep": targets.shape[1], "use_cache": False}
         else:
-            options = {"attention_mask": (inputs >= 0).long()}
+            self.present = inputs >= 0
+            options = {"attention_mask": self.present.long()}
         with torch.autocast("cpu", torch.bfloat16, enabled=self.bfloat16):
             logits = self.network(input_ids=inputs.clamp(min=0), **options).logits
         return logits.float().reshape(*targets.shape, -1), targets
@@ -115,8 +135,8 @@ class PrivateModel(Model):
 
     PART = 16
 
-    def __init__(self, name: str, classes: int, noise: float, expected_batch: int) -> None:
-        super().__init__(name, Head.SEQ_CLS, classes, lora=True)
+    def __init__(self, name: str, classes: int, noise: float, expected_batch: int, seed: int = 0) -> None:
+        super().__init__(name, Head.SEQ_CLS, classes, lora=True, seed=seed)
         self.noise, self.expected_batch = noise, expected_batch
         self.network = importlib.import_module("opacus").GradSampleModule(self.network)
         for module in self.network.modules():  # Opacus hooks only what is in training mode

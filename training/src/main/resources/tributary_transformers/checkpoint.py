@@ -12,6 +12,7 @@ from transformers.models.auto import modeling_auto as auto
 
 from . import Json, RefusedError
 from .frozen import Frozen, Store
+from .pooling import pool_directly
 
 TYPES = {
     "F64": torch.float64,
@@ -46,6 +47,8 @@ IGNORED_KEYS = frozenset(
         "torch_dtype",
         "torchscript",
         "transformers_weights",
+        "tributary_direct_pooling",
+        "tributary_pooling",
         "trust_remote_code",
         "use_kernels",
     }
@@ -158,6 +161,8 @@ def load(source: Json) -> tuple[Any, set[str]]:
         output_loading_info=True,
     )
     unfilled = set(report["missing_keys"]) | {each[0] for each in report["mismatched_keys"]}
+    if source.get("pooling") in ("mean", "first"):
+        unfilled -= pool_directly(model, source["pooling"])
     return model.eval().requires_grad_(False), unfilled & dict(model.named_parameters()).keys()
 
 

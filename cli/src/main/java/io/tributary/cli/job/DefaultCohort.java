@@ -8,6 +8,7 @@ import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.SiteView;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.jobs.StoredJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -27,13 +28,16 @@ public final class DefaultCohort {
    * already and has its number.
    */
   public static JobSpec atStart(Path job, CoordinatorConfig coordinator, PrintWriter notes) {
-    return JobFiles.read(
-        job,
-        () ->
-            earlier(
-                    JobFiles.read(job, () -> enrolled(coordinator)).name(),
-                    Path.of(coordinator.home()))
-                .orElseGet(() -> said(enrolled(coordinator), notes)));
+    JobSpec today =
+        JobFiles.read(
+            job,
+            () ->
+                earlier(
+                        JobFiles.read(job, () -> enrolled(coordinator)).name(),
+                        Path.of(coordinator.home()))
+                    .orElseGet(() -> said(enrolled(coordinator), notes)));
+    return StoredJobs.continued(
+        job, today, name -> JobReader.of(Path.of(coordinator.home())).spec(name));
   }
 
   /**
@@ -42,20 +46,22 @@ public final class DefaultCohort {
    */
   public static JobSpec atSubmission(
       Path job, Supplier<AdminClient> coordinator, Optional<Path> config, PrintWriter notes) {
-    return JobFiles.read(
-        job,
-        () -> {
-          int connected =
-              (int) coordinator.get().sites().stream().filter(SiteView::connected).count();
-          return said(
-              connected >= JobFiles.DEFAULT_SITES
-                  ? connected
-                  : config
-                      .map(CoordinatorConfig::read)
-                      .map(DefaultCohort::enrolled)
-                      .orElse(JobFiles.DEFAULT_SITES),
-              notes);
-        });
+    JobSpec today =
+        JobFiles.read(
+            job,
+            () -> {
+              int connected =
+                  (int) coordinator.get().sites().stream().filter(SiteView::connected).count();
+              return said(
+                  connected >= JobFiles.DEFAULT_SITES
+                      ? connected
+                      : config
+                          .map(CoordinatorConfig::read)
+                          .map(DefaultCohort::enrolled)
+                          .orElse(JobFiles.DEFAULT_SITES),
+                  notes);
+            });
+    return StoredJobs.continued(job, today, name -> coordinator.get().spec(name));
   }
 
   private static Optional<Integer> earlier(String name, Path home) {

@@ -7,6 +7,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
@@ -319,7 +320,7 @@ public final class ModelTrainer implements LocalTrainer {
           "this site's text is too short to train on one part and evaluate on another");
     }
     try {
-      int steps = TrainingEngine.stepCount(count, job.local());
+      int steps = TrainingEngine.stepCount(count, TunedDefaults.atSite(job, count));
       return new LocalPlan(count, steps, predicted);
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
@@ -439,7 +440,7 @@ public final class ModelTrainer implements LocalTrainer {
                 .train(
                     task.weights(),
                     examples,
-                    job.local(),
+                    TunedDefaults.atSite(job, examples.trainingCount()),
                     task.learningRate(),
                     task.correction(),
                     task.batchSeed(),

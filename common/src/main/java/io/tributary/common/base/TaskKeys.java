@@ -71,8 +71,22 @@ final class TaskKeys {
   }
 
   /** Some keys of a job, read strictly before the whole can be. */
-  record Stated(Objective objective, Data data) {
+  record Stated(Objective objective, Data data, Model model) {
+    record Model(StatedHead head) {}
+
     record Data(Boolean pairs, Label label) {}
+  }
+
+  /** What a job may say of its head. The rest follows from the model and the classes. */
+  record StatedHead(HeadRules.Pooling pooling, List<Double> prior) {}
+
+  static StatedHead statedHead(ObjectNode job, String source) {
+    if (!job.get("model").hasNonNull("head")) {
+      return new StatedHead(null, null);
+    }
+    ObjectNode keys = job.objectNode();
+    keys.putObject("model").set("head", job.at("/model/head"));
+    return read(keys, source).model().head();
   }
 
   private static Stated read(ObjectNode keys, String source) {

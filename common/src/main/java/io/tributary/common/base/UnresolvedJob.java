@@ -31,6 +31,7 @@ public final class UnresolvedJob {
           "from",
           "revision",
           "tuning",
+          "head",
           "context-length",
           "initial-weights",
           "personal",
@@ -48,6 +49,7 @@ public final class UnresolvedJob {
   private final ObjectNode keys;
   private final String source;
   private final List<String> classes;
+  private final TaskKeys.StatedHead statedHead;
 
   private UnresolvedJob(ObjectNode keys, String source) {
     this.keys = keys;
@@ -62,6 +64,7 @@ public final class UnresolvedJob {
       throw refused("the classes under data are %s but must be a list of names".formatted(names));
     }
     this.classes = names.isArray() ? names.valueStream().map(JsonNode::asText).toList() : null;
+    this.statedHead = TaskKeys.statedHead(keys, source);
     for (Map.Entry<String, JsonNode> stated : keys.get("model").properties()) {
       if (!MODEL_KEYS.contains(stated.getKey())) {
         Optional<String> meant = ClosestName.of(stated.getKey(), MODEL_KEYS);
@@ -136,6 +139,29 @@ public final class UnresolvedJob {
     return TaskKeys.head(keys, classes, source);
   }
 
+  /** What {@code model.head.pooling} says, or null. */
+  public HeadRules.Pooling pooling() {
+    return statedHead.pooling();
+  }
+
+  private boolean leavesStepsOpen() {
+    return !keys.path("local").hasNonNull("steps") && !keys.path("local").hasNonNull("epochs");
+  }
+
+  /** The text of this job with the keys stated that give it the defaults of release e71cf6d4. */
+  public String withEarlierDefaults(HeadRules head) {
+    ObjectNode job = keys.deepCopy();
+    ObjectNode model = group(job, "model");
+    if (leavesStepsOpen()) {
+      fill(group(job, "local"), "steps", STEPS);
+    }
+    if (head.poolsDirectly()) {
+      fill(group(model, "head"), "pooling", HeadRules.Pooling.FAMILY.toString());
+    }
+    fill(group(model, "tuning"), "tokens", List.of());
+    return job.toString();
+  }
+
   private void checked(Runnable reading) {
     try {
       reading.run();
@@ -159,7 +185,7 @@ public final class UnresolvedJob {
   public JobSpec resolved(TransformerConfig pretrained, List<String> answers, IntSupplier sites) {
     ObjectNode job = keys.deepCopy();
     ObjectNode model = group(job, "model");
-    model.remove(List.of("from", "revision", "chat-format"));
+    model.remove(List.of("from", "revision", "chat-format", "head"));
     fill(
         model,
         "context-length",
@@ -182,14 +208,29 @@ public final class UnresolvedJob {
     ConfigReader.readJson(ConfigReader.toCanonicalJson(pretrained), ObjectNode.class, source)
         .properties()
         .forEach(part -> model.putIfAbsent(part.getKey(), part.getValue()));
+    if (pooling() != null) {
+      if (pretrained.head().perToken()) {
+        throw refused(
+            "model.head.pooling is %s but a head for %s answers at every token: leave it out"
+                .formatted(pooling(), pretrained.head().kind()));
+      }
+      group(model, "head").put("pooling", pooling().toString());
+    }
+    if (statedHead.prior() != null) {
+      fill(group(model, "head"), "prior", statedHead.prior());
+    }
     checked(() -> TaskKeys.moveIntoHead(job, pretrained, source));
     if (classes == null && answers != null) {
       fill(group(job, "data"), "classes", answers);
     } else if (answers != null && !answers.equals(classes)) {
       orderClasses(group(job, "data"), answers);
     }
-    fillLocal(group(job, "local"), tuning.get("kind").asText(), !pretrained.head().languageModel());
     fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
+    ObjectNode local = group(job, "local");
+    if (leavesStepsOpen()) {
+      TunedDefaults.fillIn(job, pretrained, answers);
+    }
+    fillLocal(local, tuning.get("kind").asText(), !pretrained.head().languageModel());
     return ConfigReader.readJson(
         job.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
   }
@@ -226,7 +267,8 @@ public final class UnresolvedJob {
     if (!round.hasNonNull("cohort")) {
       int least = Math.max(round.path("quorum").asInt(), masked ? PrivacyRules.FEWEST_MEMBERS : 1);
       int named = keys.path("sites").size();
-int cohort = named > 0 ? named : Math.max(least, Math.min(RoundRules.MAX_COHORT, sites.getAsInt()));
+      int cohort =
+          named > 0 ? named : Math.max(least, Math.min(RoundRules.MAX_COHORT, sites.getAsInt()));
       round.put("cohort", cohort);
       fill(round, "quorum", Math.min(cohort, Math.max(least, cohort / 2 + 1)));
     }
@@ -260,7 +302,7 @@ int cohort = named > 0 ? named : Math.max(least, Math.min(RoundRules.MAX_COHORT,
             .formatted(key, parent.get(key)));
   }
 
-  private static void fill(ObjectNode group, String key, Object value) {
+  static void fill(ObjectNode group, String key, Object value) {
     if (!group.hasNonNull(key)) {
       group.set(key, Json.MAPPER.valueToTree(value));
     }

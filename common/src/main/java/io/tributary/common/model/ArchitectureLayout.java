@@ -10,12 +10,15 @@ final class ArchitectureLayout {
   private ArchitectureLayout() {}
 
   /** Tells every tensor; those of the checkpoint start at zero, as what is added to them. */
-  static void describe(Architecture architecture, TuningRules tuning, TransformerLayout.Sink sink) {
+  static void describe(
+      Architecture architecture, TuningRules tuning, HeadRules head, TransformerLayout.Sink sink) {
     for (Architecture.Tensor tensor : architecture.tensors()) {
       for (String name : tensor.names()) {
         sink.tensor(
             name,
-            initializer(tensor),
+            name.equals(ModelTensors.bias(architecture.output()))
+                ? head.firstBias()
+                : initializer(tensor),
             trained(tensor, tuning),
             tensor.shape().toArray(Integer[]::new));
         if (adapted(tensor, tuning)) {

@@ -1,6 +1,8 @@
 package io.tributary.common.model;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.tensor.Initializer;
+import java.util.List;
 
 /**
  * What the last layer answers.
@@ -16,6 +18,8 @@ import io.tributary.common.config.Checks;
  * @param pairs true if it reads two texts at once; from a job's {@code data.pairs}
  * @param mean regression: the label that a logit of 0 stands for; from a job's {@code data.label}
  * @param deviation regression: how much of the label one unit of the logit stands for
+ * @param prior the share of each class that a new head answers before any training; null for equal
+ *     ones
  */
 public record HeadRules(
     Kind kind,
@@ -25,7 +29,8 @@ public record HeadRules(
     Integer predictedTokens,
     Boolean pairs,
     Double mean,
-    Double deviation) {
+    Double deviation,
+    List<Double> prior) {
   /** The next token, by the token embedding. */
   public static final HeadRules CAUSAL_LM = builder().build();
 
@@ -62,7 +67,7 @@ public record HeadRules(
 
   /** Which vector stands for a sequence. */
   public enum Pooling {
-    /** The mean of all present positions. */
+    /** The mean of all present positions. Over a base model it is layer-normalized. */
     MEAN,
     /** The first position's: BERT's [CLS]. */
     FIRST,
@@ -83,10 +88,10 @@ public record HeadRules(
     kind = kind == null ? Kind.CAUSAL_LM : kind;
     if (!kind.languageModel()) {
       Checks.absent("model.head.tied", tied, "head.kind causal-lm and masked-lm");
-      if (kind != Kind.CLASSIFICATION && pooling != Pooling.FAMILY) {
-        throw new IllegalArgumentException(
-            "model.head.kind is %s, which needs a pretrained model: state model.from and objective: %s"
-                .formatted(kind, kind));
+      if (kind != Kind.CLASSIFICATION
+          && (pooling == null
+              || (kind == Kind.TOKEN_CLASSIFICATION && pooling != Pooling.FAMILY))) {
+        throw needsBase(kind);
       }
       pooling = pooling == null ? Pooling.MEAN : pooling;
       if (kind == Kind.REGRESSION) {
@@ -106,8 +111,9 @@ public record HeadRules(
     } else {
       Checks.absent("model.head.predicted-tokens", predictedTokens, "head.kind causal-lm");
     }
+    prior = prior == null || prior.isEmpty() ? null : checkedPrior(prior, kind, classes);
     pairs = Boolean.TRUE.equals(pairs) ? true : null;
-    if (pooling != Pooling.FAMILY || kind == Kind.TOKEN_CLASSIFICATION) {
+    if (pooling == null || kind == Kind.TOKEN_CLASSIFICATION) {
       Checks.absent(
           "data.pairs", pairs, "classification, multi-label and regression with model.from");
     }
@@ -117,6 +123,42 @@ public record HeadRules(
     } else if (mean != null || deviation != null) {
       Feature unusedChecked = new Label("label", null, null, mean, deviation).column();
     }
+  }
+
+  private static List<Double> checkedPrior(List<Double> shares, Kind kind, Integer classes) {
+    if (kind != Kind.CLASSIFICATION && kind != Kind.TOKEN_CLASSIFICATION) {
+      Checks.absent("model.head.prior", shares, "classification and token-classification");
+    }
+    if (classes != null && shares.size() != classes) {
+      throw new IllegalArgumentException(
+          "model.head.prior has %d shares but there are %d classes: state one for each, in their order"
+              .formatted(shares.size(), classes));
+    }
+    for (Double share : shares) {
+      Checks.required("a share in model.head.prior", share);
+      Checks.range("a share in model.head.prior", share, 1e-6, 1);
+    }
+    return List.copyOf(shares);
+  }
+
+  /** The first bias of a new head. */
+  Initializer firstBias() {
+    return prior == null
+        ? new Initializer.Zeros()
+        : new Initializer.Values(prior.stream().map(StrictMath::log).toList());
+  }
+
+  /** A head without a prior. */
+  public HeadRules(
+      Kind kind,
+      Boolean tied,
+      Pooling pooling,
+      Integer classes,
+      Integer predictedTokens,
+      Boolean pairs,
+      Double mean,
+      Double deviation) {
+    this(kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, null);
   }
 
   /** A head on single texts, without a scaling. */
@@ -153,6 +195,31 @@ public record HeadRules(
   /** Whether it answers at each position, and not once for a sequence. */
   public boolean perToken() {
     return languageModel() || kind == Kind.TOKEN_CLASSIFICATION;
+  }
+
+  /** Whether it is one linear layer on the mean or on the first position, without a pooler. */
+  public boolean poolsDirectly() {
+    return pooling == Pooling.MEAN || pooling == Pooling.FIRST;
+  }
+
+  /** Refuses what only the engines of pretrained models compute. */
+  void requireFitWithoutBase() {
+    if (pooling == Pooling.FAMILY) {
+      throw new IllegalArgumentException(
+          "model.head.pooling is family but must be mean or first without model.from: leave it out");
+    }
+    Checks.absent("model.head.prior", prior, "jobs with model.from");
+    Checks.absent(
+        "data.pairs", pairs, "classification, multi-label and regression with model.from");
+    if (needsAnnotations()) {
+      throw needsBase(kind);
+    }
+  }
+
+  private static IllegalArgumentException needsBase(Kind kind) {
+    return new IllegalArgumentException(
+        "model.head.kind is %s, which needs a pretrained model: state model.from and objective: %s"
+            .formatted(kind, kind));
   }
 
   /** Whether a target is one real number for each logit, and not the index of a logit. */
@@ -198,6 +265,7 @@ public record HeadRules(
     private Boolean pairs;
     private Double mean;
     private Double deviation;
+    private List<Double> prior;
 
     private Builder() {}
 
@@ -241,9 +309,15 @@ public record HeadRules(
       return this;
     }
 
+    public Builder prior(List<Double> prior) {
+      this.prior = prior;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public HeadRules build() {
-      return new HeadRules(kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation);
+      return new HeadRules(
+          kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior);
     }
   }
 }

@@ -75,6 +75,10 @@ public final class InitialWeights implements WeightStream {
       for (int i = from; i < to; i++) {
         values[i] = (float) (uniform.bound() * (2 * random.nextDouble() - 1));
       }
+    } else if (current.initializer() instanceof Initializer.Values given) {
+      for (int i = from; i < to; i++) {
+        values[i] = given.values().get((int) (at - current.offset()) + i - from).floatValue();
+      }
     } else {
       Arrays.fill(values, from, to, 0f);
     }

@@ -119,6 +119,9 @@ public final class StartingWeights implements WeightStream, Closeable {
         source.base() == null ? null : source.base().digest());
     if (model.base() != null) {
       requireEqual("base.classifier", model.base().classifier(), source.base().classifier());
+      if (!model.head().perToken() && !source.head().perToken()) {
+        requireEqual("head.pooling", model.head().pooling(), source.head().pooling());
+      }
       requireEqual("head.mean", model.head().mean(), source.head().mean());
       requireEqual("head.deviation", model.head().deviation(), source.head().deviation());
     }

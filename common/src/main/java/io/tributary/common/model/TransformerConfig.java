@@ -249,11 +249,17 @@ public record TransformerConfig(
                   + " decoder")
               .formatted(head.kind(), stack));
     }
-    if (!head.languageModel() && (head.pooling() == HeadRules.Pooling.FAMILY) != (base != null)) {
+    if (base == null) {
+      head.requireFitWithoutBase();
+    } else if (head.poolsDirectly() && stack != Stack.ENCODER) {
       throw new IllegalArgumentException(
-          "model.head.pooling is "
-              + head.pooling()
-              + " but must be family with model.from, and mean or first without: leave it out");
+          "model.head.pooling is %s but %s is no encoder, and classifies by its last token: leave it out"
+              .formatted(head.pooling(), base));
+    } else if (head.prior() != null
+        && (base.classifier() || (stack != Stack.ENCODER && !head.perToken()))) {
+      throw new IllegalArgumentException(
+          "model.head.prior sets the bias of a new head, but that of %s %s: leave it out"
+              .formatted(base, base.classifier() ? "is trained already" : "has no bias"));
     }
     if (head.pooling() == HeadRules.Pooling.FIRST && stack == Stack.DECODER) {
       throw new IllegalArgumentException(

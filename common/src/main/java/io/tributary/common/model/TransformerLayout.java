@@ -106,7 +106,7 @@ final class TransformerLayout {
 
   private void describe() {
     if (Architecture.of(config).isPresent()) {
-      ArchitectureLayout.describe(config.base().architecture(), tuning, sink);
+      ArchitectureLayout.describe(config.base().architecture(), tuning, config.head(), sink);
       tokenRows(
           ArchitectureLayout.embeddingWidth(config),
           ArchitectureLayout.isTied(config.base().architecture()));
@@ -259,7 +259,8 @@ final class TransformerLayout {
     }
     sink.tensor(ModelTensors.weight(ModelTensors.CLASSIFIER), normal, true, width, classes);
     if (!pools || !config.causal()) {
-      sink.tensor(ModelTensors.bias(ModelTensors.CLASSIFIER), ZEROS, true, classes);
+      sink.tensor(
+          ModelTensors.bias(ModelTensors.CLASSIFIER), config.head().firstBias(), true, classes);
     }
   }
 

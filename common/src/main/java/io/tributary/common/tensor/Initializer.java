@@ -1,5 +1,7 @@
 package io.tributary.common.tensor;
 
+import java.util.List;
+
 /**
  * How a tensor's first values are made. Declarative, so that the coordinator can create a model's
  * initial weights from a layout and a seed without any tensor library.
@@ -41,6 +43,14 @@ public sealed interface Initializer {
                 + standardDeviation
                 + ": it must be positive and finite; use Zeros for a tensor of zeros");
       }
+    }
+  }
+
+  /** These values, one for each of the tensor. */
+  record Values(List<Double> values) implements Initializer {
+    /** Copies them. */
+    public Values {
+      values = List.copyOf(values);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -59,7 +60,8 @@ public record ServerFunctions(
     }
     if (serverStep != null) {
       refuse(
-          !job.server().equals(ServerRules.DEFAULT),
+          !job.server().equals(ServerRules.DEFAULT)
+              && !(TunedDefaults.followsData(job) && job.server().equals(TunedDefaults.SERVER)),
           "the job states server, and server_step= would replace it: leave one of them out");
       named = named.withServer(ServerRules.of(new Custom(serverStep)));
     }

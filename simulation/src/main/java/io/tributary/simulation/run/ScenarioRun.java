@@ -13,6 +13,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
+import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.BaselineRuns;
@@ -32,6 +33,7 @@ import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.jobs.StoredJobs;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
@@ -130,7 +132,11 @@ public final class ScenarioRun {
       Path out, @Nullable Integer workers, @Nullable SimulatedData rows) throws IOException {
     int sites = data.sites();
     Partition partition = data.partition();
-    JobSpec stated = JobFiles.read(job, () -> sites);
+    JobSpec stated =
+        StoredJobs.continued(
+            job,
+            JobFiles.read(job, () -> sites),
+            name -> JobReader.of(out.resolve("coordinator")).spec(name));
     if (stated.sites() != null) {
       Require.range("--sites", sites, 1, Partition.MAX_SITES);
       List<String> names =

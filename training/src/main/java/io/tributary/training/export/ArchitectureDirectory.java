@@ -2,16 +2,22 @@ package io.tributary.training.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.ChatExport;
 import io.tributary.training.pretrained.BaseSource;
+import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
+import io.tributary.training.pretrained.internal.formats.TensorFile;
 import io.tributary.training.torch.TorchExport;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** A {@link TunedDirectory} of an architecture that only transformers knows, and so writes. */
@@ -20,6 +26,8 @@ final class ArchitectureDirectory {
 
   static void write(TunedDirectory plan, float[] weights, Path directory) throws IOException {
     TransformerConfig config = plan.config();
+    Optional<PoolingLayer> pooling =
+        PoolingLayer.of(config, config.base().architecture().type(), plan.type());
     BaseSource base = BaseSource.of(config.base());
     Map<String, byte[]> files = base.smallFiles();
     ChatExport.restate(config, files);
@@ -38,6 +46,9 @@ final class ArchitectureDirectory {
                 plan.classes(),
                 padding.isEmpty() ? null : padding.get("pad_token_id").asInt())
             .write(config, weights, directory);
+    if (pooling.isPresent()) {
+      add(pooling.get(), plan, directory);
+    }
     if (plan.asAdapter()) {
       TunedDirectory.keepOnlyForAdapter(files);
       TunedDirectory.nameTokenizer(tokenizer, files);
@@ -50,5 +61,31 @@ final class ArchitectureDirectory {
       }
     }
     TunedDirectory.writeFiles(files, directory);
+  }
+
+  /** transformers has written the plain classifier. */
+  private static void add(PoolingLayer pooling, TunedDirectory plan, Path directory)
+      throws IOException {
+    Path weights =
+        directory.resolve(plan.asAdapter() ? "adapter_model.safetensors" : "model.safetensors");
+    Path plain = Files.move(weights, directory.resolve("plain.safetensors"));
+    try (TensorFile file = SafetensorsFile.open(plain)) {
+      List<ExportTensor> tensors =
+          pooling.addedTo(PooledExports.tensors(file), plan.asAdapter() ? TunedTensors.PEFT : "");
+      DurableFiles.write(weights, out -> SafetensorsOutput.write(out, tensors, plan.type()));
+    }
+    Files.delete(plain);
+    change(
+        directory.resolve(plan.asAdapter() ? "base_config.json" : "config.json"),
+        pooling::describe);
+    if (plan.asAdapter()) {
+      change(directory.resolve("adapter_config.json"), pooling::describeAdapter);
+    }
+  }
+
+  private static void change(Path json, Consumer<ObjectNode> change) throws IOException {
+    ObjectNode keys = Json.MAPPER.readValue(json.toFile(), ObjectNode.class);
+    change.accept(keys);
+    Files.writeString(json, keys.toPrettyString());
   }
 }

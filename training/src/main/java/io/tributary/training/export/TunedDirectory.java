@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A model with a base, back as it came: the source's configuration, tokenizer and chat template,
@@ -57,21 +58,29 @@ record TunedDirectory(
     }
     try (Checkpoint base = Checkpoint.of(config.base())) {
       TunedTensors tensors = new TunedTensors(base, config, weights);
+      List<ExportTensor> plain = asAdapter ? tensors.adapter() : tensors.merged();
+      List<ExportTensor> written =
+          pooling(base)
+              .map(layer -> layer.addedTo(plain, asAdapter ? TunedTensors.PEFT : ""))
+              .orElse(plain);
       NewTarget.directory(
           out,
           directory -> {
             writeFiles(smallFiles(base, tensors), directory);
             if (asAdapter) {
-              HuggingFaceDirectory.write(
-                  directory.resolve("adapter_config.json"), adapterConfig(base, tensors));
+              ObjectNode adapter = Json.MAPPER.valueToTree(adapterConfig(base, tensors));
+              pooling(base).ifPresent(layer -> layer.describeAdapter(adapter));
+              HuggingFaceDirectory.write(directory.resolve("adapter_config.json"), adapter);
             }
             DurableFiles.write(
                 directory.resolve(asAdapter ? "adapter_model.safetensors" : "model.safetensors"),
-                file ->
-                    SafetensorsOutput.write(
-                        file, asAdapter ? tensors.adapter() : tensors.merged(), type));
+                file -> SafetensorsOutput.write(file, written, type));
           });
     }
+  }
+
+  private Optional<PoolingLayer> pooling(Checkpoint base) {
+    return PoolingLayer.of(config, base.family().modelType(), type);
   }
 
   private Map<String, byte[]> smallFiles(Checkpoint base, TunedTensors tensors) throws IOException {
@@ -85,6 +94,8 @@ record TunedDirectory(
     String numbers = type == WeightType.F32 ? "float32" : "float16";
     model.put("dtype", numbers).put("torch_dtype", numbers);
     model.remove("auto_map");
+    PooledExports.unmark(model);
+    pooling(base).ifPresent(layer -> layer.describe(model));
     if (asAdapter) {
       nameTokenizer(model.path("tokenizer_class").asText(base.family().tokenizerClass()), files);
     }

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * from the base when they are written, so it is never in memory.
  */
 final class TunedTensors {
-  private static final String PEFT = "base_model.model.";
+  static final String PEFT = "base_model.model.";
 
   private final Checkpoint base;
   private final TransformerConfig config;

@@ -24,6 +24,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
   private final Workspace space;
   private final KeptActivations kept;
   private final Backbone backbone;
+  private final HeadInputs inputs;
   private final Head head;
 
   /** Opens an engine on this process's back end, and loads the base unless another one has. */
@@ -45,6 +46,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
     this.space = new Workspace(config, backend);
     this.kept = config.tuning().kind() == TuningRules.Kind.HEAD_ONLY ? KeptActivations.NONE : kept;
     this.backbone = new Backbone(space);
+    this.inputs = new HeadInputs(space, backbone);
     this.head = new Head(space);
   }
 
@@ -80,7 +82,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
     double loss = 0;
     for (MicroBatch micro : MicroBatch.of(space.sizes, batch, true)) {
       int[] slots = micro.slots();
-      Tensor vectors = backbone.forward(micro.sequences, micro.askedRows()); // (A, d)
+      Tensor vectors = inputs.forward(micro); // (A, d)
       Tensor gradVectors = space.scratch("grad-vectors", vectors.rows(), vectors.columns());
       int slices = (slots.length - 1) / space.sizes.logitRows() + 1;
       int step = (slots.length - 1) / slices + 1;
@@ -92,7 +94,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
         head.backward(logits, gradVectors.rows(first, count));
       }
       if (kept != KeptActivations.NONE) {
-        backbone.backward(micro.sequences, gradVectors, List.of());
+        inputs.backward(micro, gradVectors, List.of());
       }
     }
     space.parameters.finishGradient();
@@ -106,7 +108,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
    */
   public Optional<PackedRecords> packedRecords(float[] parameters) {
     return PackedRecords.serve(space)
-        ? Optional.of(new PackedRecords(space, backbone, head, parameters, kept))
+        ? Optional.of(new PackedRecords(space, backbone, inputs, head, parameters, kept))
         : Optional.empty();
   }
 
@@ -135,7 +137,7 @@ public final class FineTuningEngine implements LanguageModelEngine {
     int step = space.sizes.logitRows();
     for (MicroBatch micro : MicroBatch.of(space.sizes, batch, onlyTargets)) {
       int[] slots = micro.slots();
-      Tensor vectors = backbone.forward(micro.sequences, micro.askedRows());
+      Tensor vectors = inputs.forward(micro);
       for (int first = 0; first < slots.length; first += step) {
         int[] own = Arrays.copyOfRange(slots, first, Math.min(slots.length, first + step));
         space.backend.read(

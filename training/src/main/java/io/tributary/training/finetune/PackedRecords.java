@@ -27,6 +27,7 @@ public final class PackedRecords {
   private static final int MOST_VALUES = 1 << 24;
   private final Workspace space;
   private final Backbone backbone;
+  private final HeadInputs inputs;
   private final Head head;
   private final float[] parameters;
   private final KeptActivations kept;
@@ -34,10 +35,16 @@ public final class PackedRecords {
   private MicroBatch waiting;
 
   PackedRecords(
-      Workspace space, Backbone backbone, Head head, float[] parameters, KeptActivations kept) {
+      Workspace space,
+      Backbone backbone,
+      HeadInputs inputs,
+      Head head,
+      float[] parameters,
+      KeptActivations kept) {
     this.kept = kept;
     this.space = space;
     this.backbone = backbone;
+    this.inputs = inputs;
     this.head = head;
     this.parameters = parameters;
     this.waiting = empty();
@@ -98,7 +105,7 @@ public final class PackedRecords {
 
   private void compute(MicroBatch micro) {
     space.load(parameters, kept);
-    Tensor vectors = backbone.forward(micro.sequences, micro.askedRows());
+    Tensor vectors = inputs.forward(micro);
     Tensor logits = head.forward(vectors);
     List<Owner> ofAnswers = new ArrayList<>();
     List<Owner> ofTokens = new ArrayList<>();
@@ -120,7 +127,7 @@ public final class PackedRecords {
     Tensor gradVectors = space.scratch("grad-vectors", vectors.rows(), vectors.columns());
     space.owners = ofAnswers;
     head.backward(logits, gradVectors);
-    backbone.backward(micro.sequences, gradVectors, ofTokens);
+    inputs.backward(micro, gradVectors, ofTokens);
   }
 
   private float[] cleared(int index) {

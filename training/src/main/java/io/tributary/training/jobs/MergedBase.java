@@ -67,10 +67,13 @@ public final class MergedBase {
   /** The model of a directory over a new base, in which all that it has learned is merged. */
   public static TransformerConfig under(TransformerConfig model, ModelDirectory ours, String name) {
     Map<String, Object> head = Kinds.parameters(model.head());
-    head.keySet().removeAll(Set.of("mean", "deviation")); // the merged head has them in it
+    head.keySet().removeAll(Set.of("mean", "deviation", "prior")); // the merged head has them in it
     return model
         .edit()
-        .base(of(ours, name, null, model.head().kind()).model().base())
+        .base(
+            HeadPooling.chosen(of(ours, name, null, model.head().kind()), model.head().pooling())
+                .model()
+                .base())
         .head(Kinds.create(HeadRules.class, head))
         .build();
   }

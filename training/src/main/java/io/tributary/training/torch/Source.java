@@ -3,6 +3,7 @@ package io.tributary.training.torch;
 import io.tributary.common.model.HeadRules;
 import io.tributary.training.pretrained.BaseSource;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +18,15 @@ record Source(
     List<BaseSource.Shard> shards,
     String head,
     @Nullable Integer outputs,
-    @Nullable Boolean tied) {
+    @Nullable Boolean tied,
+    @Nullable String pooling) {
   static Source of(BaseSource files, HeadRules head, @Nullable Boolean tied) {
-    return new Source(files.config(), files.shards(), head.kind().toString(), head.classes(), tied);
+    return new Source(
+        files.config(),
+        files.shards(),
+        head.kind().toString(),
+        head.classes(),
+        tied,
+        Objects.toString(head.pooling(), null));
   }
 }

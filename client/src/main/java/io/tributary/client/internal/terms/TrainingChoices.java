@@ -2,7 +2,9 @@ package io.tributary.client.internal.terms;
 
 import io.tributary.client.SiteTraining;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
 
@@ -44,7 +46,9 @@ public final class TrainingChoices {
                   + " must choose a number within them, or the job must widen them")
               .formatted(training.steps(), range.least(), range.most()));
     }
-    return job.withLocal(job.local().withSteps(training.steps()));
+    LocalTraining own = job.local().withSteps(training.steps());
+    // A site's own number holds even for few examples.
+    return job.withLocal(TunedDefaults.followsData(job) ? own.withSiteSteps(null) : own);
   }
 
   /** Who says how many steps a task has, for people. */
@@ -52,6 +56,9 @@ public final class TrainingChoices {
     SiteSteps range = job.local().siteSteps();
     if (range == null) {
       return "the job";
+    }
+    if (training.steps() == null && TunedDefaults.followsData(job)) {
+      return "the job, up to one pass over this site's examples";
     }
     String who =
         training.steps() == null

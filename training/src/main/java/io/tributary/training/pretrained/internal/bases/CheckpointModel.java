@@ -121,9 +121,14 @@ public final class CheckpointModel {
         });
   }
 
-  /** The same for a job's model, which may differ from it in tuning and a shorter context only. */
+  /**
+   * The same for a job's model, which may differ from it in tuning, pooling and a shorter context.
+   */
   public TransformerConfig whole(TransformerConfig tuned) {
     TransformerConfig whole = model(tuned.base(), tuned.head().kind(), tuned.head().classes());
+    if (tuned.head().poolsDirectly()) {
+      whole = whole.edit().head(tuned.head().layer()).build();
+    }
     if (!tuned.variant().equals(kind.variant())
         || tuned.contextLength() > whole.contextLength()
         || !tuned
