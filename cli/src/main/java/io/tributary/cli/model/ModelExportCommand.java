@@ -3,6 +3,7 @@ package io.tributary.cli.model;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TuningRules;
@@ -12,6 +13,7 @@ import io.tributary.training.export.WeightType;
 import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.pretrained.PretrainedModel;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -121,6 +123,9 @@ final class ModelExportCommand extends Verb {
                   ? "note: the adapter was trained on a 4-bit base: for the same answers, load the base with BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)"
                   : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
     }
+    if (format == ModelExport.Format.PEFT) {
+      noteMissingBase(description.config().base());
+    }
     Exported exported =
         new Exported(
             out.toString(),
@@ -145,6 +150,18 @@ final class ModelExportCommand extends Verb {
                 modelfile == null
                     ? ""
                     : "For Ollama: ollama create NAME -f %s%n".formatted(modelfile)));
+  }
+
+  /**
+   * An adapter is of use only on its own base, which may have been the result of an earlier job.
+   */
+  private void noteMissingBase(BaseModel base) {
+    if (base.revision() == null && !new File(base.name(), "config.json").isFile()) {
+      err()
+          .printf(
+              "note: the adapter holds only this job's change to its base %1$s, which transformers cannot load from here. If that is an earlier job's result, write it by `tributary model export --model %1$s --format safetensors --out base`, and load the adapter onto that. Or export this model as safetensors, which needs no base%n",
+              base);
+    }
   }
 
   private static String shown(Enum<?> value) {

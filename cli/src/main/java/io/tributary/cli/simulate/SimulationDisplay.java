@@ -36,7 +36,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private volatile int sites;
   private volatile int lastRound;
   private volatile long allSteps;
-  private volatile long earlierSteps; // of the rounds before a resume
+  private final LongAdder earlierSteps = new LongAdder(); // of the rounds before a resume
   private double stepsOfSite;
 
   /**
@@ -92,7 +92,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   public void round(RoundLine line) {
     lastRound = line.round();
     if (steps.sum() == 0 && line.outcome().equals("committed")) {
-      earlierSteps += Math.round(stepsOfSite * line.selected());
+      earlierSteps.add(Math.round(stepsOfSite * line.selected()));
     }
     if (objective != Objective.ANALYSIS) {
       out.println(row(line));
@@ -107,7 +107,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     if (objective == Objective.ANALYSIS) {
       return Activity.working("round " + (lastRound + 1) + ", " + tasks + " tasks done");
     }
-    long done = earlierSteps + steps.sum();
+    long done = earlierSteps.sum() + steps.sum();
     if (done == 0) {
       return Activity.working(
           "evaluated at "
