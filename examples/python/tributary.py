@@ -1219,7 +1219,7 @@ class _Simulation:
             )
         if self.resumed:
             print(f"Rounds that {self.out} held already were not trained again.", file=sys.stderr)
-        for warning in re.findall(r"(?m)^(?:warning: |\S+ WARN +Simulation )(.*)", errors):
+        for warning in re.findall(r"(?m)^(?:warning: |\S+ WARN +(?:Simulation|TaskHead|TrainedTokens) )(.*)", errors):
             warnings.warn(warning, stacklevel=4)
         if refusals:
             warnings.warn(f"sites refused tasks, such as:{refusals}", stacklevel=4)

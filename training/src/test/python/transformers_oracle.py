@@ -1,5 +1,7 @@
 """Holds answers, gradients and exports against transformers and PEFT. TransformersOracleTest writes the cases."""
 
+from __future__ import annotations
+
 import json
 import re
 import sys
