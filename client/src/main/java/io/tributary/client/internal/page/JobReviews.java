@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  */
 final class JobReviews {
   private static final int DECIDED_SHOWN = 20;
-  private static final int PURPOSE_SHOWN = 120;
+  private static final int PURPOSE_SHOWN = 60;
 
   private final ApprovalFiles approvals;
   private final Function<JobSpec, UpdateExplanation> explain;
@@ -80,7 +80,7 @@ final class JobReviews {
             .collect(Collectors.partitioningBy(job -> job.state().equals("waits")));
     return new Sheet.Table(
         "Jobs before the steward",
-        List.of("job", "who asks", "purpose", "state", "review", "by", "digest"),
+        List.of("job", "state", "review", "decided by", "who asks", "purpose", "digest"),
         Stream.concat(
                 waits.get(true).stream().map(job -> row(job, Look.WARN)),
                 waits.get(false).stream().limit(DECIDED_SHOWN).map(job -> row(job, Look.PLAIN)))
@@ -90,11 +90,11 @@ final class JobReviews {
   private static List<Object> row(Approvals.Entry job, Look look) {
     return Sheet.row(
         job.name(),
-        Objects.toString(job.submittedBy(), "not known"),
-        OneLine.of(Objects.toString(job.purpose(), "not stated"), PURPOSE_SHOWN),
         Cell.of(job.state(), look),
         Cell.of(job.digest(), Look.REVIEW),
         job.by(),
+        Objects.toString(job.submittedBy(), "not known"),
+        OneLine.of(Objects.toString(job.purpose(), "not stated"), PURPOSE_SHOWN),
         Cell.of(job.digest(), Look.CODE));
   }
 
