@@ -12,6 +12,7 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tls.SiteName;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -27,19 +28,22 @@ final class FakeTrainer implements LocalTrainer {
   /** Learns what was trained. */
   interface Audience {
     /** An update has been computed; it may never leave the site. */
-    void trained(SiteName site, int round, float[] base, float[] delta);
+    void trained(JobSpec job, SiteName site, int round, float[] base, float[] delta);
   }
 
   private final SiteName site;
   private final LongSupplier noise;
   private final Audience audience;
+  private final Consumer<JobSpec> admission;
 
   /**
    * Makes a site's trainer.
    *
    * @param noise 0 every time for a trainer without noise
+   * @param admission throws if the site declines a job
    */
-  FakeTrainer(SiteName site, LongSupplier noise, Audience audience) {
+  FakeTrainer(SiteName site, LongSupplier noise, Audience audience, Consumer<JobSpec> admission) {
+    this.admission = admission;
     this.site = site;
     this.noise = noise;
     this.audience = audience;
@@ -67,6 +71,7 @@ final class FakeTrainer implements LocalTrainer {
 
   @Override
   public LocalPlan plan(JobSpec job) {
+    admission.accept(job);
     return new LocalPlan(weight(site), STEPS, EVALUATION_BYTES);
   }
 
@@ -74,7 +79,7 @@ final class FakeTrainer implements LocalTrainer {
   public LocalUpdate train(TrainingTask task, TaskControl control) {
     control.progress(STEPS / 2, STEPS);
     float[] delta = delta(task.job(), site, task.round(), task.weights(), noise.getAsLong());
-    audience.trained(site, task.round(), task.weights(), delta);
+    audience.trained(task.job(), site, task.round(), task.weights(), delta);
     return new LocalUpdate(delta, weight(site), Map.of());
   }
 

@@ -72,4 +72,7 @@ public sealed interface Fault {
 
   /** A wall clock jumps. */
   record ClockJump(int host, long atMillis, long byMillis) implements Fault {}
+
+  /** A site declines the first job until it has mended the cause. */
+  record Decline(int site, long untilMillis) implements Fault {}
 }

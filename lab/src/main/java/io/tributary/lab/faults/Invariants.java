@@ -1,6 +1,7 @@
 package io.tributary.lab.faults;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.tls.SiteName;
@@ -33,8 +34,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Holds the coordinator to its word after every event of a {@link Simulation}: what it has signed,
- * what its ledger says and what its disk would still hold if the power were cut now.
+ * Holds the coordinator to its word about one job, after every event of a {@link Simulation}: what
+ * it has signed, what its ledger says and what its disk would still hold if the power were cut now.
  *
  * <p>What cannot have changed since the last event is not looked at again.
  */
@@ -42,6 +43,7 @@ final class Invariants {
   private static final long LATE_FAILURE_MILLIS = 5_000; // of what went wrong just before the calm
 
   private final Simulation world;
+  private final JobSpec job;
   private final FakeDisk disk;
   private final LogInvariants log;
   private final ClientInvariants sites;
@@ -56,10 +58,11 @@ final class Invariants {
   /** An update that a receipt is about. */
   private record Key(int round, SiteName site) {}
 
-  Invariants(Simulation world, FakeDisk disk, List<SimulatedClient> sites) {
+  Invariants(Simulation world, JobSpec job, FakeDisk disk, List<SimulatedClient> sites) {
     this.world = world;
     this.disk = disk;
-    this.log = new LogInvariants(world);
+    this.job = job;
+    this.log = new LogInvariants(world, world.oracle(job));
     this.sites = new ClientInvariants(world, sites);
   }
 
@@ -75,7 +78,7 @@ final class Invariants {
 
   void check() {
     if (ledgerChanged) {
-      world.rows.jobs().stream().findFirst().ifPresent(this::checkLedger);
+      world.rows.jobNamed(job.name()).ifPresent(this::checkLedger);
     }
     if (ledgerChanged || diskChanged) {
       checkDisk();
@@ -213,7 +216,7 @@ final class Invariants {
 
   /** The coordinator sends a message: what it promises there holds from now on. */
   void told(SiteName site, Envelope message) {
-    if (!message.hasTaskOutcome()) {
+    if (!message.getTaskOutcome().getKey().getRunId().startsWith(job.name() + ".")) {
       return;
     }
     TaskOutcome outcome = message.getTaskOutcome();

@@ -37,12 +37,14 @@ final class LogInvariants {
   private static final Digest NOTHING = Digest.of(new byte[Digest.BYTES]);
 
   private final Simulation world;
+  private final ReferenceModel oracle;
   private final Set<Digest> folded = new HashSet<>(); // over all rounds
   private Digest previousHash = NOTHING;
   private ReferenceModel.Model model; // the last checked one
   private int checked; // how many entries
 
-  LogInvariants(Simulation world) {
+  LogInvariants(Simulation world, ReferenceModel oracle) {
+    this.oracle = oracle;
     this.world = world;
   }
 
@@ -102,7 +104,7 @@ final class LogInvariants {
   private void checkRound(JobRow run, LogEntry entry) {
     int round = entry.sequence();
     require(
-        entry.opened().isPresent() == world.masks.isPresent(),
+        entry.opened().isPresent() == run.spec().masksUpdates(),
         "the entry's opening is not the job's");
     Map<String, SiteName> names = names(run);
     SortedMap<SiteName, float[]> deltas = new TreeMap<>();
@@ -129,18 +131,18 @@ final class LogInvariants {
     }
     require(rows.isEmpty(), "the entry of round " + round + " lacks " + rows.keySet());
     checkSelected(run, entry, names, deltas.keySet());
-    long most = world.oracle.mostWeight(deltas.keySet());
+    long most = oracle.mostWeight(deltas.keySet());
     Map<SiteName, Double> factors = new HashMap<>();
     for (LogEntry.Folded update : entry.folded()) {
       SiteName site = names.get(update.pseudonym());
       Counted counted = update.counted().orElse(new Counted(1, 0));
       require(
           counted.weight() == Math.min(update.weight(), most)
-              && Math.abs(counted.factor() - world.oracle.factor(site, deltas)) < 1e-12,
+              && Math.abs(counted.factor() - oracle.factor(site, deltas)) < 1e-12,
           "%s counted in round %d with %s".formatted(update.pseudonym(), round, counted));
       factors.put(site, counted.factor());
     }
-    model = world.oracle.next(model, round, deltas, factors);
+    model = oracle.next(model, round, deltas, factors);
     if (!Digest.sha256(FloatFile.bytes(model.weights()).array()).equals(entry.resultDigest())) {
       throw new Violation(
           Promise.MODEL_IS_EXACT,
@@ -159,7 +161,7 @@ final class LogInvariants {
 
   private float[] delta(SiteName site, int round, LogEntry.Folded update) {
     String digest = update.updateDigest().hex();
-    Optional<float[]> found = world.oracle.update(site, round, model.weights(), digest);
+    Optional<float[]> found = oracle.update(site, round, model.weights(), digest);
     if (found.isEmpty() || update.weight() != FakeTrainer.weight(site)) {
       throw new Violation(
           Promise.MODEL_IS_EXACT,

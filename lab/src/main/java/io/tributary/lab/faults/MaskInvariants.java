@@ -121,7 +121,7 @@ final class MaskInvariants implements SiteVerifier {
   /** An update was trained: neither its floats nor its whole numbers may be seen from now on. */
   void trained(SiteName site, int round, float[] delta) {
     ByteBuffer floats = FloatFile.bytes(delta);
-    long[] counted = world.oracle.counted(site, round, delta);
+    long[] counted = world.oracle(world.schedule.job()).counted(site, round, delta);
     for (int i = 0; i + 1 < delta.length; i++) {
       for (long bytes :
           new long[] {

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  * Knows what every site has trained, and computes the model of any set of participants naively:
  * against this the published models are held.
  */
-final class ReferenceModel implements FakeTrainer.Audience {
+final class ReferenceModel {
   private final JobSpec job;
   private final int chunkBytes;
   private final Map<SiteName, List<Trained>> trained = new HashMap<>();
@@ -37,8 +37,7 @@ final class ReferenceModel implements FakeTrainer.Audience {
     this.chunkBytes = chunkBytes;
   }
 
-  @Override
-  public void trained(SiteName site, int round, float[] base, float[] delta) {
+  void trained(SiteName site, int round, float[] base, float[] delta) {
     List<Trained> ofSite = trained.computeIfAbsent(site, name -> new ArrayList<>());
     for (Trained earlier : ofSite) {
       if (earlier.round() == round && Arrays.equals(earlier.delta(), delta)) {

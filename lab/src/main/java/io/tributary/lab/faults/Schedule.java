@@ -50,6 +50,9 @@ public record Schedule(
   /** From this seed on, and from its negative down, jobs have a base model. */
   public static final long FINE_TUNING = 1_000_000_000;
 
+  /** From this seed on, and from its negative down, a coordinator serves several studies. */
+  public static final long STUDIES = 2_000_000_000;
+
   private static final int MAX_SITES = 6;
   private static final int MAX_ROUNDS = 4;
   private static final int MAX_FAULTS = 8;
@@ -88,7 +91,17 @@ public record Schedule(
 
   /** Draws the scenario of a seed. */
   public static Schedule of(long seed) {
-    return new Drawing(seed).draw();
+    Schedule drawn = new Drawing(seed).draw();
+    return drawn.hasStudies() ? Studies.from(drawn) : drawn;
+  }
+
+  boolean hasStudies() {
+    return Math.abs(seed) >= STUDIES;
+  }
+
+  /** Returns all jobs, {@link #job} first. */
+  List<JobSpec> jobs() {
+    return hasStudies() ? Studies.jobs(this) : List.of(job);
   }
 
   /** The same without anything going wrong. */

@@ -74,10 +74,14 @@ final class SimulatedClient extends SimulatedHost {
             new FakeTrainer(
                 site,
                 noise,
-                (own, round, base, delta) -> {
-                  world.oracle.trained(own, round, base, delta);
-                  world.masks.ifPresent(masks -> masks.trained(own, round, delta));
-                }),
+                (job, own, round, base, delta) -> {
+                  world.oracle(job).trained(own, round, base, delta);
+                  world
+                      .masks
+                      .filter(any -> job.masksUpdates())
+                      .ifPresent(masks -> masks.trained(own, round, delta));
+                },
+                job -> Studies.admit(world.schedule, site, job, world.events.nowMillis())),
             home,
             ports);
     var unused =

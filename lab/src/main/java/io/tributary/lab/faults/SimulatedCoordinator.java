@@ -1,8 +1,10 @@
 package io.tributary.lab.faults;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteVerifier;
 import io.tributary.common.tls.PeerIdentity;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireListener;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.JobView;
@@ -26,6 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The coordinator: the real {@link CoordinatorCore} on a simulated host, and its operator. */
 final class SimulatedCoordinator extends SimulatedHost {
@@ -89,22 +93,41 @@ final class SimulatedCoordinator extends SimulatedHost {
                 Optional.empty()));
     core = started;
     var unusedFailure = started.failed().thenAccept(cause -> failed(life, unwrapped(cause)));
-    started.start();
+    if (world.schedule.hasStudies()) {
+      started.start(
+          () ->
+              IntStream.rangeClosed(1, world.schedule.sites())
+                  .mapToObj(Schedule::site)
+                  .collect(Collectors.toSet()));
+    } else {
+      started.start();
+    }
     world.network.listen(
         life,
         peer -> {
-          WireListener listener = started.listener(((PeerIdentity.Site) peer).name());
+          SiteName site = ((PeerIdentity.Site) peer).name();
+          WireListener listener =
+              world.schedule.hasStudies()
+                  ? new AdmittedListener(started, site)
+                  : started.listener(site);
           return world.masks.map(masks -> masks.watching(name, listener)).orElse(listener);
         });
-    if (world.rows.jobs().isEmpty()) {
+    submitNext(started, life);
+  }
+
+  private void submitNext(CoordinatorCore to, FakeProcess life) {
+    List<JobSpec> jobs = world.schedule.jobs();
+    int submitted = world.rows.jobs().size();
+    if (submitted < jobs.size()) {
       var unused =
-          started
-              .jobs()
-              .submit(world.schedule.job())
+          to.jobs()
+              .submit(jobs.get(submitted))
               .whenComplete(
                   (view, failure) -> {
                     if (failure != null) {
                       failed(life, unwrapped(failure));
+                    } else {
+                      submitNext(to, life);
                     }
                   });
     }

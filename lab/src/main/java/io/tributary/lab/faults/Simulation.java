@@ -1,5 +1,6 @@
 package io.tributary.lab.faults;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
@@ -15,10 +16,14 @@ import io.tributary.lab.faults.net.FakeNetwork;
 import io.tributary.lab.faults.process.EventQueue;
 import io.tributary.lab.faults.process.FakeProcess;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A federation in one thread: the real coordinator and the real sites under a fake clock, network
@@ -57,14 +62,15 @@ public final class Simulation {
   final EventQueue events;
   final FakeNetwork network;
   final FakeReceiptSigner notary = new FakeReceiptSigner();
-  final ReferenceModel oracle;
+  private final Map<String, ReferenceModel> oracles = new HashMap<>();
   final Ledger rows;
   final Optional<MaskInvariants> masks;
   private final Trace trace;
   private final SimulatedCoordinator coordinator;
   private final List<SimulatedClient> sites = new ArrayList<>();
   private final List<SimulatedHost> hosts = new ArrayList<>();
-  private final Invariants promises;
+  private final Map<String, Invariants> promises = new TreeMap<>(); // by job
+
   private Violation violation; // the first
   private boolean calm;
   private int deaths;
@@ -78,7 +84,7 @@ public final class Simulation {
     this.events = new EventQueue(new SplittableRandom(~schedule.seed()));
     this.network = new FakeNetwork(events, LIMITS, new Watch());
     this.rows = build.ledger();
-    this.oracle = new ReferenceModel(schedule.job(), LIMITS.chunkBytes());
+
     this.coordinator = new SimulatedCoordinator(this, deaths(0), diskErrors(0), ledgerErrors());
     hosts.add(coordinator);
     for (int i = 1; i <= schedule.sites(); i++) {
@@ -87,7 +93,18 @@ public final class Simulation {
     if (schedule.twin()) {
       addSite("site-1-twin", Schedule.site(1), List.of(), List.of());
     }
-    this.promises = new Invariants(this, coordinator.disk, sites);
+    schedule
+        .jobs()
+        .forEach(
+            job -> promises.put(job.name(), new Invariants(this, job, coordinator.disk, sites)));
+  }
+
+  ReferenceModel oracle(JobSpec job) {
+    return oracles.computeIfAbsent(job.name(), any -> new ReferenceModel(job, LIMITS.chunkBytes()));
+  }
+
+  private Stream<JobRow> endedJobs() {
+    return rows.jobs(JobState.ENDED, Integer.MAX_VALUE).stream();
   }
 
   private void addSite(
@@ -120,7 +137,7 @@ public final class Simulation {
     try {
       long calmAt = schedule.calmAfterMillis();
       events.schedule(calmAt, this::calm);
-      masks.ifPresent(any -> resumeNowAndThen());
+      masks.filter(any -> !schedule.hasStudies()).ifPresent(any -> resumeNowAndThen());
       long end = calmAt + schedule.job().rounds() * ROUND_BOUND_MILLIS;
       while (!(calm && ended())) {
         fingerprint = step(fingerprint);
@@ -129,6 +146,9 @@ public final class Simulation {
               Promise.ROUND_ENDS,
               "the run has not ended " + (end - calmAt) + " ms after the last fault: " + outcome());
         }
+      }
+      if (schedule.hasStudies()) {
+        Studies.checkCompleted(run().orElseThrow());
       }
       settle(fingerprint);
     } catch (Violation broken) {
@@ -147,7 +167,7 @@ public final class Simulation {
     for (SimulatedHost host : hosts) {
       host.reap();
     }
-    promises.check();
+    promises.values().forEach(Invariants::check);
     if (violation != null) {
       throw violation;
     }
@@ -166,7 +186,8 @@ public final class Simulation {
       }
     }
     while (true) {
-      Optional<Violation> unsettled = promises.unsettled(run().orElseThrow());
+      Optional<Violation> unsettled =
+          endedJobs().flatMap(job -> promises.get(job.name()).unsettled(job).stream()).findFirst();
       if (unsettled.isEmpty()) {
         break;
       }
@@ -184,7 +205,7 @@ public final class Simulation {
         checkDefects(host.process());
       }
     }
-    promises.checkAtEnd(run().orElseThrow());
+    endedJobs().forEach(job -> promises.get(job.name()).checkAtEnd(job));
   }
 
   // ---- what goes wrong ----
@@ -298,6 +319,10 @@ public final class Simulation {
     links().forEach(FakeLink::heal);
     links().forEach(FakeLink::fast);
     hosts.forEach(SimulatedHost::calm);
+    if (schedule.hasStudies()) {
+      Studies.checkQueueMoved(rows);
+      return;
+    }
     resume();
     events.after(RESUME_AGAIN_MILLIS, this::resume); // a pause that was on its way
   }
@@ -341,6 +366,7 @@ public final class Simulation {
       if (way == Way.UP) {
         if (schedule.job().model().base() != null
             && message.getTaskAnswer().hasAccepted()
+            && message.getTaskAnswer().getKey().getRunId().startsWith(name() + ".")
             && sites.stream()
                 .noneMatch(client -> client.site.equals(site) && FakeBase.isOn(client.disk))) {
           report(
@@ -356,7 +382,7 @@ public final class Simulation {
                     message));
       } else {
         try {
-          promises.told(site, message);
+          promises.values().forEach(each -> each.told(site, message));
         } catch (Violation broken) {
           report(broken);
         }
@@ -369,11 +395,11 @@ public final class Simulation {
   }
 
   void ledgerChanged() {
-    promises.ledgerChanged();
+    promises.values().forEach(Invariants::ledgerChanged);
   }
 
   void diskChanged() {
-    promises.diskChanged();
+    promises.values().forEach(Invariants::diskChanged);
   }
 
   void died() {
@@ -390,7 +416,7 @@ public final class Simulation {
 
   /** A process gives up by itself: it may when its disk or ledger fails, and never to lose data. */
   void checkMayFail(SimulatedHost host, Throwable cause) {
-    if (!promises.mayFail(hosts.indexOf(host), cause, calm)) {
+    if (!promises.get(name()).mayFail(hosts.indexOf(host), cause, calm)) {
       report(new Violation(Promise.STARTS_AGAIN, host + " failed: " + cause, cause));
     }
   }

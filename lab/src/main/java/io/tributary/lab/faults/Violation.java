@@ -24,6 +24,8 @@ public final class Violation extends RuntimeException {
     MODEL_IS_EXACT,
     /** Every round ends, and the run with them. */
     ROUND_ENDS,
+    /** A lost site or a declined job holds up no other job, and fails no good one. */
+    QUEUE_MOVES,
     /** Sites end up with an empty outbox, their receipts and the log. */
     SITES_SETTLE,
     /** Nothing of an ended run is left in the spool. */

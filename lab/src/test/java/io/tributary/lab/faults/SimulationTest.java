@@ -77,6 +77,18 @@ class SimulationTest {
     play(-Schedule.FINE_TUNING - 30, -Schedule.FINE_TUNING);
   }
 
+  @Test
+  void twoStudiesCompleteThroughDeclinesAndALongAbsence() throws InterruptedException {
+    play(Schedule.STUDIES, Schedule.STUDIES + 10);
+  }
+
+  @Test
+  @Tag("slow")
+  void twoStudiesCompleteInManySchedulesAndWithMasks() throws InterruptedException {
+    play(Schedule.STUDIES + 11, Schedule.STUDIES + SCHEDULES / 8);
+    play(-Schedule.STUDIES - SCHEDULES / 64, -Schedule.STUDIES);
+  }
+
   private static void play(long first, long last) throws InterruptedException {
     AtomicLong next = new AtomicLong(first);
     ConcurrentLinkedQueue<Long> broken = new ConcurrentLinkedQueue<>();
@@ -230,6 +242,12 @@ class SimulationTest {
         }
       }
     }
+    LongStream.range(0, 10)
+        .forEach(
+            seed ->
+                Schedule.of(Schedule.STUDIES + seed)
+                    .faults()
+                    .forEach(fault -> seen.add(fault.getClass())));
     List<Object> all = new ArrayList<>(List.of(Fault.class.getPermittedSubclasses()));
     all.remove(Fault.PartitionAt.class); // of PartitionTest
     all.addAll(List.of(Trigger.class.getPermittedSubclasses()));
