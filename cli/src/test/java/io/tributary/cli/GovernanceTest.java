@@ -101,12 +101,13 @@ class GovernanceTest extends ExampleFederation {
     assertThat(run(3, "client approve patients --config ~north.yaml"))
         .contains("nobody has read it");
     run(0, "client refuse patients --config ~north.yaml --reason $(id)");
-    await("job show patients --config ~coordinator.yaml", "its steward refuses: $(id)");
+    assertThat(waiting.get().reason()).contains("its steward refuses: $(id)");
     assertThat(run(0, "client explain patients --config ~north.yaml"))
         .contains("rounds: 2")
         .doesNotContain("metric training-loss");
     run(0, "client approve patients --config ~north.yaml");
-    assertThat(waiting.get().isCompleted()).isTrue();
+    run(0, "job resume patients --config ~coordinator.yaml");
+    assertThat(coordinator.jobs().ended("patients").get().isCompleted()).isTrue();
     assertThat(finished.get("north").take()).exists();
 
     Duration took =
@@ -121,7 +122,7 @@ class GovernanceTest extends ExampleFederation {
     for (String end : List.of("north", "coordinator")) {
       assertThat(audit(end, "offered-update north").get(0).path("digest"))
           .isEqualTo(round.at("/sites/0/updateDigest"));
-      assertThat(audit(end, "answered patients"))
+      assertThat(audit(end, "answered patients north"))
           .extracting(line -> line.path("verdict").asText())
           .containsExactly("waits", "refuses", "agrees");
       assertThat(run(0, "audit show --config ~" + end + ".yaml"))
@@ -135,7 +136,12 @@ class GovernanceTest extends ExampleFederation {
         .contains("warning: the chain breaks at 1 of")
         .containsOnlyOnce("BROKEN");
     assertThat(Files.readAllLines(directory.resolve("north.events")))
-        .containsExactly("waits patients", "waits other", "completed other", "completed patients");
+        .containsExactly(
+            "waits patients",
+            "waits other",
+            "completed other",
+            "failed patients",
+            "completed patients");
     assertThat(Files.readString(directory.resolve("events")))
         .contains("has not decided", "refuses: $(id)", "Job patients: completed");
     return took;
@@ -185,10 +191,9 @@ class GovernanceTest extends ExampleFederation {
     run(0, "client approve --config ~north.yaml " + digest);
     await("audit show --config ~north.yaml --with took-task", "train");
     run(0, "client refuse --reason withdrawn --config ~north.yaml " + digest);
-    await("job list --config ~coordinator.yaml", "withdrawn");
-    run(0, "job stop patients --config ~coordinator.yaml");
+    assertThat(job.get().reason()).contains("withdrawn");
     assertThat(job.get().rounds()).isZero();
-    await("audit show --config ~north.yaml --with announced", "stopped");
+    await("audit show --config ~north.yaml --with announced", "failed");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -44,7 +45,7 @@ public final class Approvals {
 
   /** Those of a site whose policy asks a steward. */
   public static Approvals of(SiteConfig site) {
-    if (site.policy().approval() != SitePolicy.Approval.STEWARD) {
+    if (!SiteDatasets.of(site).hasSteward()) {
       throw UserErrorException.usage(
           "this site asks nobody before it takes a job: write `policy: {approval: steward}` into its file, and start it again");
     }

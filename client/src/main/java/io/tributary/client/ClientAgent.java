@@ -16,6 +16,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.HomeLock;
@@ -33,7 +34,9 @@ import io.tributary.common.wire.v1.CertificateAnswer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -132,7 +135,7 @@ public final class ClientAgent implements AutoCloseable {
           "site",
           site,
           "policy",
-          Sha256.hex(ConfigReader.toCanonicalJson(config.policy())),
+          policyDigest(config),
           "approval",
           config.policy().approval());
     } catch (RuntimeException | Error e) {
@@ -167,6 +170,11 @@ public final class ClientAgent implements AutoCloseable {
             .trainers()
             .open(
                 Kinds.with(config, "training", Kinds.with(config.training(), "threads", threads)));
+    if (!config.datasets().isEmpty() && !(trainer instanceof SiteTrainers)) {
+      trainer.close();
+      throw UserErrorException.usage(
+          "datasets is stated, but this program's own trainer could use another data set than a job names: leave datasets out, or open the site with SiteTrainers");
+    }
     HomeLock home = HomeLock.acquire(config.homePath());
     try {
       SiteHome.keepThreads(home.home(), threads);
@@ -177,6 +185,13 @@ public final class ClientAgent implements AutoCloseable {
       home.close();
       throw e;
     }
+  }
+
+  private static String policyDigest(SiteConfig config) {
+    Map<String, SitePolicy> byDataset = new TreeMap<>();
+    SiteDatasets.of(config).byName().forEach((name, entry) -> byDataset.put(name, entry.policy()));
+    return Sha256.hex(
+        ConfigReader.toCanonicalJson(config.datasets().isEmpty() ? config.policy() : byDataset));
   }
 
   /** This site's name, as its certificate says. */

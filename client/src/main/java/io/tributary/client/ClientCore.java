@@ -5,8 +5,10 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.connection.ReconnectBackoff;
 import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.SiteConsent;
+import io.tributary.client.internal.datasets.SiteCatalogue;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.LogFollower;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SiteMasks;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.storage.FinishedModels;
@@ -28,7 +30,6 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnectException;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
-import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.Farewell;
@@ -102,6 +103,7 @@ public final class ClientCore {
   private final ClientStorage storage;
   private final ClientTasks tasks;
   private final SiteConsent consent;
+  private final SiteCatalogue catalogue;
   private final SiteRestore restores;
   private final Optional<FinishedModels> finished;
   private final ReconnectBackoff backoff;
@@ -139,6 +141,7 @@ public final class ClientCore {
             ports.clock());
     this.consent = new SiteConsent(datasets, admission, home, audit, ports.clock());
     this.setup = setup;
+    this.catalogue = new SiteCatalogue(datasets, this::execute, ports.clock());
     this.ports = ports;
     this.storage = storage;
     this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);
@@ -191,7 +194,7 @@ public final class ClientCore {
             setup.limits(),
             ports.verifier(),
             ports.clock(),
-            setup.budget());
+            new Budgets(setup.budget(), datasets));
     return new ClientCore(setup, datasets, trainer, storage, ports, home, audit);
   }
 
@@ -442,6 +445,7 @@ public final class ClientCore {
 
   private void checkWaits() {
     tasks.lookAgain();
+    catalogue.lookAgain();
     endIfBudgetRefuses(); // an offer that waited for its base model is answered later
 
     tasks.masks.ifPresent(SiteMasks::sweep);
@@ -583,6 +587,7 @@ public final class ClientCore {
             backoff.opened();
             LOG.info("site={} connected", setup.site());
             tasks.connected(opened);
+            catalogue.connected();
             finished.ifPresent(FinishedModels::connected);
             log.ifPresent(each -> each.opened(opened));
           });
@@ -630,8 +635,7 @@ public final class ClientCore {
           tasks.heard(message.getJobNews());
           endIfBudgetRefuses();
         }
-        case CATALOGUE_REQUEST ->
-            send(Envelope.newBuilder().setCatalogue(Catalogue.getDefaultInstance()).build());
+        case CATALOGUE_REQUEST -> catalogue.asked(ClientCore.this::send);
         case PRIVATE_RELEASES -> restores.compare(message.getPrivateReleases());
         case BASE_OFFER -> tasks.baseOffered(message.getBaseOffer());
         case UPLOAD_STATUS -> tasks.uploadStatus(message.getUploadStatus());

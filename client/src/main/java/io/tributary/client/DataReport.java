@@ -16,6 +16,7 @@ import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.TrainingChoices;
@@ -140,7 +141,8 @@ public record DataReport(
    * @throws UserErrorException if there is nothing to report on: no such path, a bound reached, an
    *     unusable tokenizer
    */
-  public static DataReport of(SiteConfig site, JobSpec job) {
+  public static DataReport of(SiteConfig config, JobSpec job) {
+    SiteConfig site = config.forDataset(job == null ? null : job.dataset());
     if (site.data() == null) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
@@ -157,7 +159,8 @@ public record DataReport(
     ConversationReport chats = Conversations.of(data).map(all -> all.report(job)).orElse(null);
     TokenizedTexts texts = counted(data, chats == null ? job : null);
     int copies = new TextCopies(data.by(TextModelConfig.BYTES).orElseThrow()).count();
-    boolean governed = job != null && (job.protectsRecords() || site.privacy() != null);
+    boolean governed =
+        job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null);
     if (governed) {
       problems.addAll(TaskAdmission.privateFindings(site, job, data));
     }

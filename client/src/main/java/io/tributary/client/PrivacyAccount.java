@@ -71,6 +71,11 @@ public final class PrivacyAccount {
     return account.statement();
   }
 
+  /** The same of the budget that covers a named data set. */
+  public Statement statement(String dataset) {
+    return account.statement(dataset);
+  }
+
   /** A delta as people write it. */
   public static String shown(double delta) {
     return String.format(Locale.ROOT, "%.3e", delta).replaceFirst("\\.?0*e", "e");

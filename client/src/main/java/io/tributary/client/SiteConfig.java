@@ -1,7 +1,14 @@
 package io.tributary.client;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.internal.consent.TrustedSites;
+import io.tributary.client.internal.datasets.DatasetChecks;
+import io.tributary.client.internal.datasets.DatasetReader;
+import io.tributary.client.internal.datasets.InheritedPolicies;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.process.EngineRules;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
@@ -9,6 +16,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.HttpsConfig;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -16,8 +24,10 @@ import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Route;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The configuration of a site agent, read whole and checked whole before anything starts.
@@ -53,7 +63,9 @@ import java.util.Map;
  * @param onEvent runs when a job waits for a person, ends or fails; or null
  * @param syslog host and port that get the audit's lines too; or null
  * @param engine what computes models of texts and pictures; default DL4J
+ * @param datasets further data sets, by the names under which jobs ask for them
  */
+@ReadAs(InheritedPolicies.class)
 public record SiteConfig(
     Coordinator coordinator,
     Tls tls,
@@ -68,8 +80,51 @@ public record SiteConfig(
     Admin admin,
     EventCommand onEvent,
     String syslog,
-    EngineRules engine) {
+    EngineRules engine,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Dataset> datasets) {
+
   private static final int MAX_TRAINERS = 64;
+
+  /**
+   * One of a site's named data sets. In a file it is a path alone, or the keys of {@code data}
+   * beside the others here.
+   *
+   * @param data null if only its trainers read it
+   * @param policy the whole policy for this data set, or null for the site's. A file states only
+   *     the keys that differ
+   * @param privacy a budget of its own, if its persons are in no other data set; null for the
+   *     site's
+   * @param trainers of networks that learn from this data set
+   */
+  @JsonDeserialize(using = DatasetReader.class)
+  public record Dataset(
+      @JsonUnwrapped DataSource data,
+      SitePolicy policy,
+      SiteBudget privacy,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<TrainerRules> trainers) {
+    public Dataset {
+      trainers = trainers == null ? List.of() : List.copyOf(trainers);
+      Checks.range("the number of trainers", trainers.size(), 0, MAX_TRAINERS);
+      if (data == null && trainers.isEmpty()) {
+        throw new IllegalArgumentException("data.path is missing: name a file or a directory");
+      }
+    }
+
+    private Dataset restrictedByBudget(SitePolicy sitePolicy, SiteBudget siteBudget) {
+      return privacy != null || (siteBudget != null && policy != null)
+          ? new Dataset(
+              data, (policy == null ? sitePolicy : policy).underBudget(), privacy, trainers)
+          : this;
+    }
+
+    private Dataset resolvedAgainst(Path directory) {
+      return new Dataset(
+          data == null ? null : data.resolvedAgainst(directory),
+          policy == null ? null : resolve(directory, policy),
+          privacy,
+          trainers.stream().map(trainer -> trainer.resolvedAgainst(directory)).toList());
+    }
+  }
 
   /**
    * Where the coordinator listens.
@@ -184,6 +239,40 @@ public record SiteConfig(
     }
   }
 
+  /** A site without named data sets. */
+  public SiteConfig(
+      Coordinator coordinator,
+      Tls tls,
+      String home,
+      DataSource data,
+      SitePolicy policy,
+      ReconnectBounds reconnect,
+      SiteTraining training,
+      String tokenizer,
+      List<TrainerRules> trainers,
+      SiteBudget privacy,
+      Admin admin,
+      EventCommand onEvent,
+      String syslog,
+      EngineRules engine) {
+    this(
+        coordinator,
+        tls,
+        home,
+        data,
+        policy,
+        reconnect,
+        training,
+        tokenizer,
+        trainers,
+        privacy,
+        admin,
+        onEvent,
+        syslog,
+        engine,
+        null);
+  }
+
   /** A site without a budget. */
   public SiteConfig(
       Coordinator coordinator,
@@ -226,7 +315,15 @@ public record SiteConfig(
     policy = privacy == null ? policy : policy.underBudget();
     reconnect = reconnect == null ? ReconnectBounds.DEFAULT : reconnect;
     engine = engine == null ? EngineRules.DL4J : engine;
-    if (data == null && engine.kind() != EngineRules.Kind.DL4J) {
+    Map<String, Dataset> named = new TreeMap<>(datasets == null ? Map.of() : datasets);
+    DatasetChecks.requireNames(named);
+    for (Map.Entry<String, Dataset> entry : named.entrySet()) {
+      entry.setValue(entry.getValue().restrictedByBudget(policy, privacy));
+    }
+    datasets = Collections.unmodifiableMap(named);
+    if (data == null
+        && datasets.values().stream().allMatch(each -> each.data() == null)
+        && engine.kind() != EngineRules.Kind.DL4J) {
       throw new IllegalArgumentException(
           "engine is %s but data is missing: trainers bring their own engine, so leave it out"
               .formatted(engine.kind()));
@@ -260,15 +357,28 @@ public record SiteConfig(
    */
   public static SiteConfig read(Path file) {
     SiteConfig stated = ConfigReader.readYaml(file, SiteConfig.class);
-    if (stated.data() == null && stated.trainers().isEmpty()) {
+    if (stated.data() == null && stated.trainers().isEmpty() && stated.datasets().isEmpty()) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, file + ": data is missing: the site's file must state it");
     }
     SiteConfig config = stated.resolvedAgainst(file.toAbsolutePath().normalize().getParent());
-    if (config.policy.trustedSites() != null) {
-      var unusedChecked = TrustedSites.trusted(config.policy);
-    }
+    SiteDatasets.of(config)
+        .policies()
+        .filter(policy -> policy.trustedSites() != null)
+        .forEach(TrustedSites::trusted);
+    DatasetChecks.requireOwnFilesForOwnBudgets(file, SiteDatasets.of(config));
     return config;
+  }
+
+  /**
+   * This site as a job on one data set finds it, for reports: {@code data}, {@code policy} and
+   * {@code trainers} are those of that data set.
+   *
+   * @param name null for the default data set
+   * @throws UserErrorException if the site has no such data set
+   */
+  public SiteConfig forDataset(String name) {
+    return SiteDatasets.view(this, name == null ? SiteDatasets.DEFAULT : name);
   }
 
   /** Where this site writes down who did what. */
@@ -287,6 +397,8 @@ public record SiteConfig(
   }
 
   private SiteConfig resolvedAgainst(Path directory) {
+    Map<String, Dataset> resolved = new TreeMap<>(datasets);
+    resolved.replaceAll((name, dataset) -> dataset.resolvedAgainst(directory));
     return new SiteConfig(
         coordinator,
         new Tls(
@@ -296,9 +408,7 @@ public record SiteConfig(
             tls.requirePostQuantum()),
         resolve(directory, home),
         data == null ? null : data.resolvedAgainst(directory),
-        policy.trustedSites() == null
-            ? policy
-            : Kinds.with(policy, "trusted-sites", resolve(directory, policy.trustedSites())),
+        resolve(directory, policy),
         reconnect,
         training,
         tokenizer == null ? null : resolve(directory, tokenizer),
@@ -307,7 +417,14 @@ public record SiteConfig(
         admin == null ? null : admin.resolvedAgainst(directory),
         onEvent == null ? null : onEvent.resolvedAgainst(directory),
         syslog,
-        engine.resolvedAgainst(directory));
+        engine.resolvedAgainst(directory),
+        resolved);
+  }
+
+  private static SitePolicy resolve(Path directory, SitePolicy policy) {
+    return policy.trustedSites() == null
+        ? policy
+        : Kinds.with(policy, "trusted-sites", resolve(directory, policy.trustedSites()));
   }
 
   private static String resolve(Path directory, String path) {
@@ -373,6 +490,7 @@ public record SiteConfig(
     private EventCommand onEvent;
     private String syslog;
     private EngineRules engine;
+    private Map<String, Dataset> datasets;
 
     private Builder() {}
 
@@ -448,6 +566,11 @@ public record SiteConfig(
       return this;
     }
 
+    public Builder datasets(Map<String, Dataset> datasets) {
+      this.datasets = datasets;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public SiteConfig build() {
       return new SiteConfig(
@@ -464,7 +587,8 @@ public record SiteConfig(
           admin,
           onEvent,
           syslog,
-          engine);
+          engine,
+          datasets);
     }
   }
 }

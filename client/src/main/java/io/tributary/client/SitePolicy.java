@@ -51,6 +51,8 @@ import java.util.Objects;
  *     stated, else 33 GiB
  * @param refuseSimilarRows whether an analysis is refused whose rows differ by only a few from
  *     those of an earlier one; default false
+ * @param listNames whether the coordinator may list the names of data sets and columns; default
+ *     false
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -76,7 +78,9 @@ public record SitePolicy(
     Boolean pooledCells,
     Boolean unmaskedHistograms,
     Long maxBaseBytes,
-    Boolean refuseSimilarRows) {
+    Boolean refuseSimilarRows,
+    Boolean listNames) {
+
   private static final List<String> METRICS =
       List.of(
           JobSpec.TRAINING_METRICS.get(0),
@@ -154,6 +158,7 @@ public record SitePolicy(
         pooledCells,
         unmaskedHistograms,
         maxBaseBytes,
+        null,
         null);
   }
 
@@ -317,6 +322,7 @@ public record SitePolicy(
     private Boolean unmaskedHistograms;
     private Long maxBaseBytes;
     private Boolean refuseSimilarRows;
+    private Boolean listNames;
 
     private Builder() {}
 
@@ -440,6 +446,11 @@ public record SitePolicy(
       return this;
     }
 
+    public Builder listNames(Boolean listNames) {
+      this.listNames = listNames;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public SitePolicy build() {
       return new SitePolicy(
@@ -466,7 +477,8 @@ public record SitePolicy(
           pooledCells,
           unmaskedHistograms,
           maxBaseBytes,
-          refuseSimilarRows);
+          refuseSimilarRows,
+          listNames);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
@@ -69,7 +70,7 @@ public final class SiteRestore {
       if (releases.getEnded()) {
         account.ended(run);
       }
-      if (setup.budget() == null) {
+      if (!account.budgets().boundsAnything()) {
         account.chargeLost();
         LOG.warn("site={} {} They are charged now", setup.site(), finding);
       } else {
@@ -120,7 +121,12 @@ public final class SiteRestore {
       throw new StatementException("they are more than the job and the receipt allow");
     }
     // A job of no rounds is one evaluation, and is planned without any noise for steps.
-    SpendFile.Plan plan = NoisePlan.of(job, first.jobDigest().hex(), rate, setup.budget());
+    SpendFile.Plan plan =
+        NoisePlan.of(
+            job,
+            first.jobDigest().hex(),
+            rate,
+            storage.account(setup.site()).budgets().covering(job));
     return new SpendFile.Lost(
         first.runId(),
         releases.getUpdates(),
@@ -143,7 +149,7 @@ public final class SiteRestore {
     }
     try (HomeLock lock = HomeLock.acquire(site.homePath());
         Audit audit = site.audit(clock)) {
-      SpendAccount account = SpendAccount.open(lock.home(), site.privacy(), clock);
+      SpendAccount account = SpendAccount.open(lock.home(), Budgets.of(site), clock);
       List<String> runs = account.lostRuns();
       runs.forEach(run -> audit.require(Audit.user(), "accepted-restore", "run", run));
       account.chargeLost();

@@ -8,6 +8,7 @@ import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
@@ -42,26 +43,39 @@ import io.tributary.training.jobs.JobOutline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /**
  * The trainers that a site's file names: a job with a model of the family goes to the one that
  * reads texts, a job with an external network to the one whose program file has the digest that the
- * job names.
+ * job names. Each data set has its own trainers, and all share one engine.
  */
 public final class SiteTrainers implements LocalTrainer {
   private static final String EXCHANGE = "trainers";
 
-  private final LocalTrainer texts;
-  private LocalTrainer statistics;
-  private DataSource source;
+  private final Map<String, OfDataset> datasets = new TreeMap<>();
   private PretrainedEngines pretrained;
-  private final Map<String, LocalTrainer> byProgram;
+
+  /** The trainers of one data set. */
+  private static final class OfDataset {
+    final Map<String, LocalTrainer> byProgram = new ConcurrentHashMap<>();
+
+    /** By program: makes a network's trainer anew, on its table as that is now. */
+    final Map<String, Supplier<LocalTrainer>> networks = new HashMap<>();
+
+    LocalTrainer texts;
+    LocalTrainer statistics;
+    DataSource source;
+  }
+
+  private SiteTrainers() {}
 
   /**
    * A site's trainers; closed with this.
@@ -70,8 +84,10 @@ public final class SiteTrainers implements LocalTrainer {
    * @param byProgram for external networks, by the digest of their program
    */
   SiteTrainers(LocalTrainer textsOrNull, Map<String, LocalTrainer> byProgram) {
-    this.texts = textsOrNull;
-    this.byProgram = new TreeMap<>(byProgram);
+    OfDataset only = new OfDataset();
+    only.texts = textsOrNull;
+    only.byProgram.putAll(byProgram);
+    datasets.put(SiteDatasets.DEFAULT, only);
   }
 
   /**
@@ -91,6 +107,47 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   private static LocalTrainer open(SiteConfig config, TrainingEngine engine, boolean ownsEngine) {
+    SiteTrainers all = new SiteTrainers();
+    LocalTrainer first = null; // with which the engine is chosen, and closed
+    for (String name : SiteDatasets.of(config).byName().keySet()) {
+      SiteConfig view = SiteDatasets.view(config, name);
+      try {
+        OfDataset dataset = withPrograms(view, name);
+        all.datasets.put(name, dataset);
+        if (view.data() == null) {
+          continue;
+        }
+        ModelTrainer own =
+            ModelTrainer.watching(
+                    view.data(), config.tokenizerPath(), engine, ownsEngine && first == null)
+                .acceptingOneClass(view.policy().oneClass());
+        if (first == null) {
+          first =
+              TorchTrainer.choose(
+                  config.engine(), own, engine.threads(), config.homePath().resolve(EXCHANGE));
+          dataset.texts = first;
+        } else {
+          dataset.texts = first instanceof TorchTrainer torch ? torch.on(own) : own;
+        }
+      } catch (UserErrorException e) {
+        all.close();
+        throw name.equals(SiteDatasets.DEFAULT)
+            ? e
+            : new UserErrorException(e.kind(), SiteDatasets.keyOf(name) + ": " + e.getMessage(), e);
+      }
+    }
+    all.pretrained =
+        new PretrainedEngines(
+            config.engine(),
+            first,
+            engine.threads(),
+            config.training().precisionOrAuto(),
+            config.training().backendOrDefault());
+    engine.computeWith(all.pretrained);
+    return all;
+  }
+
+  private static OfDataset withPrograms(SiteConfig config, String name) {
     if ((config.data() != null && !config.data().holdsTable())
         || config.trainers().stream()
             .anyMatch(rules -> rules.kind() != TrainerRules.Kind.PROCESS)) {
@@ -100,42 +157,27 @@ public final class SiteTrainers implements LocalTrainer {
                 throw failed(why);
               });
     }
-    Map<String, LocalTrainer> byProgram = new TreeMap<>();
+    OfDataset dataset = new OfDataset();
     for (TrainerRules rules : config.trainers()) {
       ProgramFile program = ProgramFile.of(Path.of(rules.program()));
-      if (byProgram.put(program.digest(), trainer(rules, program, config)) != null) {
+      if (rules.kind() != TrainerRules.Kind.PROCESS) {
+        dataset.networks.put(program.digest(), () -> trainer(rules, program, config, name));
+      }
+      if (dataset.byProgram.put(program.digest(), trainer(rules, program, config, name)) != null) {
         throw new UserErrorException(
             UserErrorException.Kind.USAGE,
             "trainers names program %s twice, or a copy of it: a job could not tell them apart"
                 .formatted(program.path()));
       }
     }
-    if (config.data() == null && byProgram.isEmpty()) {
+    if (config.data() == null && dataset.byProgram.isEmpty()) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
           "this site has neither data nor trainers: state one of them, or open it with a trainer");
     }
-    LocalTrainer texts =
-        config.data() == null
-            ? null
-            : TorchTrainer.choose(
-                config.engine(),
-                ModelTrainer.watching(config.data(), config.tokenizerPath(), engine, ownsEngine)
-                    .acceptingOneClass(config.policy().oneClass()),
-                engine.threads(),
-                config.homePath().resolve(EXCHANGE));
-    SiteTrainers all = new SiteTrainers(texts, byProgram);
-    all.source = config.data();
-    all.statistics = new Counting(statistics(config));
-    all.pretrained =
-        new PretrainedEngines(
-            config.engine(),
-            texts,
-            engine.threads(),
-            config.training().precisionOrAuto(),
-            config.training().backendOrDefault());
-    engine.computeWith(all.pretrained);
-    return all;
+    dataset.source = config.data();
+    dataset.statistics = new Counting(statistics(config));
+    return dataset;
   }
 
   static SiteStatistics statistics(SiteConfig config) {
@@ -143,7 +185,8 @@ public final class SiteTrainers implements LocalTrainer {
         config.data(), config.homePath(), config.policy().leastCell(), Clock.systemUTC());
   }
 
-  private static LocalTrainer trainer(TrainerRules rules, ProgramFile program, SiteConfig config) {
+  private static LocalTrainer trainer(
+      TrainerRules rules, ProgramFile program, SiteConfig config, String dataset) {
     if (rules.kind() != TrainerRules.Kind.PROCESS) {
       return new NetworkTrainer(
           program,
@@ -156,7 +199,10 @@ public final class SiteTrainers implements LocalTrainer {
         ProcessCommand.of(
             rules.command(), Path.of(rules.directory()), rules.environment(), System.getenv()),
         rules.limits(),
-        config.homePath().resolve(EXCHANGE).resolve(program.digest()),
+        config
+            .homePath()
+            .resolve(EXCHANGE)
+            .resolve(program.digest() + (dataset.isEmpty() ? "" : "-" + dataset)),
         System::nanoTime);
   }
 
@@ -213,6 +259,25 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   @Override
+  public void reload(JobSpec job) {
+    if (job.analysis() != null) {
+      return; // it reads the table itself
+    }
+    OfDataset dataset = datasetOf(job);
+    ExternalConfig external = job.model().external();
+    if (external == null || !dataset.networks.containsKey(external.program())) {
+      trainer(job).reload(job);
+      return;
+    }
+    try {
+      dataset.byProgram.put(external.program(), dataset.networks.get(external.program()).get());
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(SiteTrainers.class).warn("job={} {}", job.name(), e.getMessage());
+      throw new TaskRefusedException("this site's table cannot be read now: its log says why", e);
+    }
+  }
+
+  @Override
   public PrivateData records(JobSpec job) {
     return trainer(job).records(job);
   }
@@ -231,6 +296,7 @@ public final class SiteTrainers implements LocalTrainer {
 
   @Override
   public TableColumns columns(JobSpec job) {
+    DataSource source = datasetOf(job).source;
     return source == null || !source.holdsTable()
         ? LocalTrainer.super.columns(job)
         : new TableColumns(Table.read(source, DataLimits.standard(), true), null, job.analysis());
@@ -247,12 +313,21 @@ public final class SiteTrainers implements LocalTrainer {
         : JobOutline.of(model).toTrain();
   }
 
+  private OfDataset datasetOf(JobSpec job) {
+    OfDataset dataset = datasets.get(SiteDatasets.nameIn(job));
+    if (dataset == null) {
+      throw new TaskRefusedException(SiteDatasets.lackOf(SiteDatasets.nameIn(job)));
+    }
+    return dataset;
+  }
+
   private LocalTrainer trainer(JobSpec job) {
+    OfDataset dataset = datasetOf(job);
     if (job.asksStatistics()) {
-      return statistics;
+      return dataset.statistics;
     }
     if (!(job.modelConfig() instanceof ExternalConfig external)) {
-      if (texts == null) {
+      if (dataset.texts == null) {
         throw new TaskRefusedException(
             "this site has no texts and no table: its own file states no data, so it takes jobs"
                 + " with model.external alone");
@@ -260,23 +335,28 @@ public final class SiteTrainers implements LocalTrainer {
       if (pretrained != null) {
         pretrained.requireAble(job.modelConfig());
       }
-      return texts;
+      return dataset.texts;
     }
-    LocalTrainer trainer = byProgram.get(external.program());
+    LocalTrainer trainer = dataset.byProgram.get(external.program());
     if (trainer == null) {
       throw new TaskRefusedException(
           ("model.external.program is %s but none of this site's %s trainers has that program: the"
-                  + " site must name the file as a program under trainers in its own file")
-              .formatted(external.program(), byProgram.size()));
+                  + " site must name the file as a program under %strainers in its own file")
+              .formatted(
+                  external.program(),
+                  dataset.byProgram.size(),
+                  job.dataset() == null ? "" : "datasets." + job.dataset() + "."));
     }
     return trainer;
   }
 
   @Override
   public void close() {
-    byProgram.values().forEach(LocalTrainer::close);
-    if (texts != null) {
-      texts.close();
+    for (OfDataset dataset : datasets.values()) {
+      dataset.byProgram.values().forEach(LocalTrainer::close);
+      if (dataset.texts != null) {
+        dataset.texts.close();
+      }
     }
     if (pretrained != null) {
       pretrained.close();

@@ -10,6 +10,7 @@ import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Word;
@@ -89,7 +90,8 @@ public record TableReport(
    *
    * @param job null for none
    */
-  public static TableReport of(SiteConfig site, JobSpec job) {
+  public static TableReport of(SiteConfig config, JobSpec job) {
+    SiteConfig site = config.forDataset(job == null ? null : job.dataset());
     Table table = Table.read(site.data(), DataLimits.standard());
     List<Column> columns = new ArrayList<>();
     for (Table.Column column : table.columns()) {
@@ -119,7 +121,7 @@ public record TableReport(
       TableColumns read = new TableColumns(table, null, job.analysis());
       problems.addAll(AnalysisExplanation.problems(site, job, read));
       proposals = read.proposals();
-    } else if (job != null && (job.protectsRecords() || site.privacy() != null)) {
+    } else if (job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
       problems.addAll(TaskAdmission.privateFindings(site, job, new SiteData(table, null)));
       if (job.modelConfig()
           instanceof TableConfig model) { // why rows are of no use; none makes the site refuse

@@ -7,9 +7,11 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
@@ -229,7 +231,8 @@ public record UpdateExplanation(
 
   /** The same for a site that runs with these options, such as a trainer of its own. */
   public static UpdateExplanation of(SiteConfig config, JobSpec job, AgentOptions options) {
-    try (LocalTrainer trainer = options.trainers().open(config)) {
+    try (LocalTrainer trainer =
+        options.trainers().open(SiteDatasets.only(config, SiteDatasets.nameIn(job)))) {
       return of(config, trainer, job, options.limits(), options.clock());
     } catch (TaskRefusedException e) {
       throw new UserErrorException(
@@ -239,9 +242,16 @@ public record UpdateExplanation(
 
   /** The same with a trainer that is open, and stays so. */
   public static UpdateExplanation of(
-      SiteConfig config, LocalTrainer trainer, JobSpec job, WireLimits limits, Clock clock) {
+      SiteConfig site, LocalTrainer trainer, JobSpec job, WireLimits limits, Clock clock) {
+    SiteConfig config = site.forDataset(job.dataset());
     TlsMaterial identity = config.tls().load(clock);
     SiteName name = identity.site();
+    SiteDatasets.of(site)
+        .objection(job, name)
+        .ifPresent(
+            why -> {
+              throw new TaskRefusedException(why);
+            });
     if (job.analysis() != null) {
       return ofAnalysis(identity, config, trainer, job, limits);
     }
@@ -252,7 +262,7 @@ public record UpdateExplanation(
           SiteTrainers.statistics(config).answer(job, false, () -> {}));
     }
     return Kinds.with(
-        job.protectsRecords() || config.privacy() != null
+        job.protectsRecords() || Budgets.of(site).covering(job) != null
             ? ofPrivate(name, config, trainer, job, limits)
             : of(name, config.policy(), config.training(), trainer, job, limits),
         "masks",

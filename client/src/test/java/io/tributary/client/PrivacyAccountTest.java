@@ -11,6 +11,7 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.storage.HomeStorage;
 import io.tributary.client.internal.storage.MemoryStorage;
@@ -79,7 +80,9 @@ class PrivacyAccountTest {
   }
 
   private Optional<ReadyUpdate> start() {
-    storage = new HomeStorage(SiteHome.open(home), SITE, WireLimits.DEFAULT, null, clock, budget);
+    storage =
+        new HomeStorage(
+            SiteHome.open(home), SITE, WireLimits.DEFAULT, null, clock, Budgets.single(budget));
     return storage.restore();
   }
 
@@ -287,6 +290,19 @@ class PrivacyAccountTest {
     start();
     storage.tidy(SITE, false, null);
     assertThat(home.resolve("outbox")).isEmptyDirectory();
+  }
+
+  @Test
+  void aRunThatIsStillWantedKeepsItsUpdateAndItsReservationForMonths() throws IOException {
+    start();
+    train(RUN, 1, 1);
+    for (int days = 20; days < 100; days += 20) {
+      clock = Clock.offset(Clock.systemUTC(), Duration.ofDays(days));
+      assertThat(start()).isPresent();
+      storage.account(SITE).stillWanted(RUN);
+      storage.tidy(SITE, false, null);
+    }
+    assertThat(storage.account(SITE).statement().runs().get(0).underWay()).isTrue();
   }
 
   @Test

@@ -171,13 +171,15 @@ final class ClientCommand extends Noun {
           (offered == null) != (job == null),
           "state either --job FILE, or a job that `tributary client jobs` shows");
       SiteConfig site = site();
+      JobSpec stated = offered == null ? JobFiles.read(job) : null;
       Approvals approvals =
-          offered != null || site.policy().approval() == SitePolicy.Approval.STEWARD
+          stated == null
+                  || site.forDataset(stated.dataset()).policy().approval()
+                      == SitePolicy.Approval.STEWARD
               ? Approvals.of(site)
               : null;
       String known = offered == null ? null : requireNonNull(approvals).find(offered).digest();
-      JobSpec spec =
-          offered == null ? JobFiles.read(job) : requireNonNull(approvals).job(known).orElseThrow();
+      JobSpec spec = stated != null ? stated : requireNonNull(approvals).job(known).orElseThrow();
       UpdateExplanation explanation = UpdateExplanation.of(site, spec);
       String digest = offered == null ? explanation.jobDigest() : known;
       if (approvals != null) {
@@ -298,10 +300,27 @@ final class ClientCommand extends Noun {
         description = "A job's YAML file, to see what it would make of the data.")
     private Path job;
 
+    @Option(
+        names = "--dataset",
+        paramLabel = "NAME",
+        description = "One of the site's datasets. Default: the job's, or else the site's data.")
+    private String dataset;
+
     @Override
     public Integer call() {
-      SiteConfig site = site();
       JobSpec spec = job == null ? null : JobFiles.read(job);
+      Usage.require(
+          spec == null || dataset == null || dataset.equals(spec.dataset()),
+          "--dataset is "
+              + dataset
+              + " but the job does not name it: state dataset in the job, or leave the option out");
+      SiteConfig all = site();
+      if (spec == null && dataset == null && !all.datasets().isEmpty()) {
+        String choice = "--dataset chooses among " + String.join(", ", all.datasets().keySet());
+        Usage.require(all.data() != null, "this site has no default data set: " + choice);
+        err().println("This is the default data set; " + choice + ".");
+      }
+      SiteConfig site = all.forDataset(spec == null ? dataset : spec.dataset());
       try {
         if (spec != null) {
           TorchTrainer.requireAble(site.engine(), spec);

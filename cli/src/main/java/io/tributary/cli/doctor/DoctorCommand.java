@@ -12,6 +12,7 @@ import io.tributary.cli.certs.CertsListCommand;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.join.Link;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.EngineTrials;
@@ -285,12 +286,15 @@ final class DoctorCommand extends Verb {
               .formatted(
                   Certificates.owner(own), Certificates.end(own), Certificates.renewal(own)));
       Certificates.warning(own, Instant.now()).ifPresent(warnings::add);
-      if (site.data() != null && !Files.isReadable(Path.of(site.data().path()))) {
-        throw failed(
-            "data path "
-                + site.data().path()
-                + " is missing or cannot be read: mend it in "
-                + config);
+      for (DataSource data :
+          Stream.concat(
+                  Stream.of(site.data()),
+                  site.datasets().values().stream().map(SiteConfig.Dataset::data))
+              .toList()) {
+        if (data != null && !Files.isReadable(Path.of(data.path()))) {
+          throw failed(
+              "data path " + data.path() + " is missing or cannot be read: mend it in " + config);
+        }
       }
       if (site.engine().kind() != EngineRules.Kind.PYTORCH) {
         facts.put("fine-tuning", backend(site));

@@ -105,6 +105,7 @@ final class EvaluateCommand extends Verb {
   @Override
   public Integer call() throws IOException {
     AskedModel asked = AskedModel.at(model);
+    tables.defaultToDatasetOf(model);
     ModelConfig config = asked.description().config();
     Usage.require(
         config instanceof TextModelConfig || (text == null && label == null),

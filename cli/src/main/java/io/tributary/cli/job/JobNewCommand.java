@@ -12,6 +12,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.Word;
 import io.tributary.common.job.Objective;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
@@ -19,6 +20,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -163,6 +165,7 @@ final class JobNewCommand extends Verb {
           remote.isAsked(tables.config)
               ? remote.client()
               : JobReader.of(Path.of(CoordinatorConfig.read(tables.config).home()));
+      tables.dataset = tables.dataset == null ? jobs.spec(statistics).dataset() : tables.dataset;
       RoundRecord.HeldOut found =
           jobs.job(statistics).status().history().stream()
               .map(RoundRecord::heldOut)
@@ -199,7 +202,12 @@ final class JobNewCommand extends Verb {
 
   private int write(String job, String reveals) throws IOException {
     LiveLine.finish();
-    NewOutput.text(out, out(), text -> text.write(job + STUDY_HINT));
+    String study =
+        tables.dataset == null
+            ? STUDY_HINT
+            : STUDY_HINT.replaceFirst(
+                "# dataset: .*", Matcher.quoteReplacement("dataset: " + Word.yaml(tables.dataset)));
+    NewOutput.text(out, out(), text -> text.write(job + study));
     if (out != null) {
       List<String> remarks = JobDraft.remarks(job);
       remarks.stream().limit(SHOWN_REMARKS).forEach(out()::println);

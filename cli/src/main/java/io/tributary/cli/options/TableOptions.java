@@ -5,6 +5,9 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.sources.DataOptions;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.JobSpec;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +24,12 @@ public final class TableOptions {
               + " Default: those of the job.")
   public Path config;
 
+  @Option(
+      names = "--dataset",
+      paramLabel = "NAME",
+      description = "With a site's file: the data set whose names, words and units are taken.")
+  public String dataset;
+
   @Mixin private LayoutOptions layout = new LayoutOptions();
 
   @Option(
@@ -29,8 +38,16 @@ public final class TableOptions {
       description = "Bring every image to this size.")
   private String resize;
 
+  /** A model that a site has kept reads new data as the data set from which it has learned. */
+  public void defaultToDatasetOf(Path model) {
+    Path job = model.resolve("job.json");
+    if (dataset == null && config != null && Files.isRegularFile(job)) {
+      dataset = JobSpec.fromJson(ConfigReader.bytesOf(job)).dataset();
+    }
+  }
+
   public DataOptions stated() {
-    return new DataOptions(config, layout.stated(), resize);
+    return new DataOptions(config, layout.stated(), resize, dataset);
   }
 
   /** See {@link DataOptions#table}. */
@@ -51,6 +68,7 @@ public final class TableOptions {
   public Table read(Path path, @Nullable Path site) {
     LiveLine.show("reads " + path.getFileName());
     return Table.read(
-        new DataOptions(site, layout.stated(), resize).table(path, false), DataLimits.standard());
+        new DataOptions(site, layout.stated(), resize, dataset).table(path, false),
+        DataLimits.standard());
   }
 }

@@ -132,6 +132,7 @@ final class PredictCommand extends Verb {
   @Override
   public Integer call() throws IOException {
     AskedModel asked = AskedModel.at(model);
+    tables.defaultToDatasetOf(model);
     ModelDescription description = asked.description();
     TableConfig table = description.table();
     Optional<FittedModel> fitted = AnalysisAnswers.model(asked);

@@ -272,9 +272,17 @@ public final class PrivacyCommand extends Noun {
         description = "With --add: the noise of one evaluation a round on validation records.")
     private Double judgeNoise;
 
+    @Option(
+        names = "--dataset",
+        paramLabel = "NAME",
+        description = "Show the budget that covers this data set. Default: the site's.")
+    private String dataset;
+
     @Override
     public Integer call() throws IOException {
-      SiteConfig site = site();
+      SiteConfig site = dataset == null ? site() : site().forDataset(dataset);
+      Usage.require(
+          add == null || dataset == null, "--add counts against every budget: leave --dataset out");
       if (add != null) {
         Usage.require(
             SiteName.ifValid(add).isPresent() && steps.noise != null,
@@ -288,7 +296,17 @@ public final class PrivacyCommand extends Noun {
             "--noise and --steps go with --add NAME: nothing was entered");
       }
       PrivacyAccount account = PrivacyAccount.read(site);
-      PrivacyAccount.Statement statement = account.statement();
+      PrivacyAccount.Statement statement =
+          dataset == null ? account.statement() : account.statement(dataset);
+      site.datasets()
+          .forEach(
+              (name, each) -> {
+                if (dataset == null && each.privacy() != null) {
+                  err()
+                      .printf(
+                          "The data set %s has a budget of its own: see --dataset %1$s.%n", name);
+                }
+              });
       for (String run : account.strangeRuns(site.homePath())) {
         err()
             .printf(

@@ -56,6 +56,10 @@ class FileReferencesTest {
   }
 
   private static Stream<String> keys(String path, Type type) {
+    if (type == SiteConfig.Dataset.class) { // its groups have the keys that the site's own have
+      return Stream.of(SiteConfig.Dataset.class.getRecordComponents())
+          .map(part -> path.substring(1) + (part.getName().equals("data") ? "" : "." + key(part)));
+    }
     if (type instanceof ParameterizedType collection) {
       Type[] arguments = collection.getActualTypeArguments();
       if (arguments[arguments.length - 1] instanceof Class<?> element && element.isRecord()) {

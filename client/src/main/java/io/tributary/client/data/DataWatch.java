@@ -1,18 +1,10 @@
 package io.tributary.client.data;
 
-import io.tributary.client.data.internal.files.FileListing;
-import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.files.FileChanges;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
-import io.tributary.common.store.Sha256;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.security.MessageDigest;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -41,19 +33,24 @@ public final class DataWatch implements AutoCloseable {
   private final ThreadPoolExecutor thread;
   private final SiteData first;
 
-  // The looking thread's, one look after the other.
-  private String seen;
-
   // Guarded by this.
   private Future<?> looking;
   private SiteData fresh;
+  private SiteData latest;
+  private Version seen; // of the last reading, whether or not that could be used
+  private String fault; // why it could not; else null
+  private long expiries;
+
+  /** The fingerprint is empty if nothing is there. */
+  private record Version(String fingerprint, long expiries) {}
 
   private DataWatch(
       DataSource source, Path tokenizer, DataLimits limits, String seen, SiteData first) {
     this.source = source;
     this.tokenizer = tokenizer;
     this.limits = limits;
-    this.seen = seen;
+    this.seen = new Version(seen, 0);
+    this.latest = first;
     this.first = first;
     this.thread =
         new ThreadPoolExecutor(
@@ -78,39 +75,56 @@ public final class DataWatch implements AutoCloseable {
 
   static DataWatch open(DataSource source, Path tokenizer, DataLimits limits) {
     // Before the reading, so that what changes meanwhile is seen as a change.
-    String seen = look(source, limits);
+    String seen = FileChanges.look(source, limits);
     return new DataWatch(source, tokenizer, limits, seen, SiteData.read(source, tokenizer, limits));
   }
 
-  /** Null if there is nothing to be seen; reading then says why. */
-  private static String look(DataSource source, DataLimits limits) {
-    try {
-      return fingerprint(source, limits);
-    } catch (IOException | UserErrorException e) {
-      LOG.debug("cannot look at {}", source.path(), e);
-      return null;
+  private Version version() {
+    String fingerprint = FileChanges.look(source, limits);
+    synchronized (this) {
+      return new Version(fingerprint, expiries);
     }
   }
 
   /**
-   * What a site's files look like from outside: their paths, sizes, times of change and keys, in
-   * one digest. Cheap, and equal as long as they are not changed.
-   *
-   * @throws UserErrorException if nothing is there, or too much
+   * Has the data read again if it was unusable, or if its files would not show a change, as with a
+   * database.
    */
-  static String fingerprint(DataSource source, DataLimits limits) throws IOException {
-    MessageDigest digest = Sha256.begin();
-    // Nothing tells that a database has changed: it is asked anew every day.
-    if (source.database() != null) {
-      digest.update(LocalDate.now(ZoneOffset.UTC).toString().getBytes(StandardCharsets.UTF_8));
+  public synchronized void expire() {
+    if (fault != null || !FileChanges.showsAllChanges(source)) {
+      expiries++;
     }
-    for (Path file : FileListing.at(SourceKeys.location(source), limits)) {
-      BasicFileAttributes seen = Files.readAttributes(file, BasicFileAttributes.class);
-      String line =
-          file + "\0" + seen.size() + "\0" + seen.lastModifiedTime() + "\0" + seen.fileKey() + "\0";
-      digest.update(line.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * The data as it is now, and never an older one.
+   *
+   * @param waitMillis how long to wait for a reading that this call begins
+   * @return empty while it is being read
+   * @throws UserErrorException if what is there now cannot be used
+   */
+  public Optional<SiteData> current(long waitMillis) {
+    Version now = version();
+    Future<?> begun = null;
+    synchronized (this) {
+      if (!now.equals(seen) && (looking == null || looking.isDone())) {
+        looking = thread.submit(this::lookAndRead);
+        begun = looking;
+      }
     }
-    return Sha256.hex(digest);
+    if (begun != null) {
+      await(begun, waitMillis);
+    }
+    synchronized (this) {
+      if (!now.equals(seen)) {
+        return Optional.empty();
+      }
+      if (fault != null) {
+        throw UserErrorException.failed(fault);
+      }
+      fresh = null;
+      return Optional.of(latest);
+    }
   }
 
   /** The site's {@code tokenizer.json}, or null. */
@@ -136,6 +150,15 @@ public final class DataWatch implements AutoCloseable {
       }
       look = looking;
     }
+    await(look, waitMillis);
+    synchronized (this) {
+      SiteData taken = fresh;
+      fresh = null;
+      return Optional.ofNullable(taken);
+    }
+  }
+
+  private void await(Future<?> look, long waitMillis) {
     try {
       look.get(waitMillis, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
@@ -145,45 +168,47 @@ public final class DataWatch implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    synchronized (this) {
-      SiteData taken = fresh;
-      fresh = null;
-      return Optional.ofNullable(taken);
-    }
   }
 
   private void lookAndRead() {
-    String before = look(source, limits);
-    if (before != null && before.equals(seen)) {
-      return;
+    Version before = version();
+    synchronized (this) {
+      if (before.equals(seen)) {
+        return;
+      }
     }
+    SiteData read = null;
+    String why = null;
     try {
-      SiteData read = SiteData.read(source, tokenizer, limits.besideOthers());
+      read = SiteData.read(source, tokenizer, limits.besideOthers());
       if (!read.tokenizer().equals(first.tokenizer())) {
-        seen = before;
-        LOG.warn("the tokenizer has changed, not only the data: start the site again to use them");
-        return;
-      }
-      if (before == null || !before.equals(look(source, limits))) {
-        LOG.info("the data in {} is still changing: looking again later", source.path());
-        return;
-      }
-      seen = before;
-      synchronized (this) {
-        fresh = read;
+        why = "the tokenizer has changed, not only the data: start the site again to use them";
       }
     } catch (UserErrorException e) {
-      warnOnce(before, e.getMessage());
+      why = e.getMessage();
+    } catch (RuntimeException e) {
+      why = OneLine.of(e);
     } catch (OutOfMemoryError e) {
-      warnOnce(before, "no memory is left to read it beside the old: raise -Xmx, or start again");
+      why = "no memory is left to read it beside the old: raise -Xmx, or start again";
+    }
+    if (before.equals(version())) {
+      settle(before, read, why);
+    } else {
+      LOG.info("the data in {} is still changing: looking again later", source.path());
     }
   }
 
-  private void warnOnce(String broken, String why) {
-    if (broken == null ? seen != null : !broken.equals(seen)) {
-      LOG.warn("the data has changed but cannot be used, so the old stays in use: {}", why);
+  private synchronized void settle(Version version, SiteData read, String why) {
+    if (why == null) {
+      latest = read;
+      fresh = read;
+    } else if (!why.equals(fault)) {
+      LOG.warn(
+          "the data has changed but cannot be used, so new jobs are declined, and the old stays in use for running ones: {}",
+          why);
     }
-    seen = broken;
+    seen = version;
+    fault = why;
   }
 
   @Override

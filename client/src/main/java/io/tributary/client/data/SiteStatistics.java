@@ -6,6 +6,7 @@ import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.tables.ColumnCells;
 import io.tributary.client.data.internal.tables.ColumnEntries;
+import io.tributary.client.data.internal.tables.NearAnswers;
 import io.tributary.client.data.internal.tables.SiteWords;
 import io.tributary.common.analysis.SmallCells;
 import io.tributary.common.config.BoundedFile;
@@ -40,6 +41,7 @@ import java.util.function.DoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,11 +49,12 @@ import org.slf4j.LoggerFactory;
  * Answers {@code objective: statistics} without any cell below the least one; a number is true or
  * withheld. The site chooses the cells, not the job. Each column's answer is on disk before it
  * leaves, and is repeated whatever becomes of the table: two answers that differ by one patient
- * show that patient.
+ * show that patient. Each data set has its own answers.
  */
 public final class SiteStatistics {
   private static final Logger LOG = LoggerFactory.getLogger(SiteStatistics.class);
   private static final int DECIMALS = 15;
+  private static final String DATASET_SUFFIX = ".dataset";
 
   /** A column with at most so many different values, each several times on average, is a score. */
   private static final int SCORE_VALUES = 20;
@@ -67,14 +70,14 @@ public final class SiteStatistics {
   }
 
   private final DataSource source;
-  private final Path directory;
+  private final Path root;
   private final int least;
   private final Clock clock;
 
   /** Reads nothing yet; the source is null at a site without data. */
   public SiteStatistics(DataSource source, Path home, int leastCell, Clock clock) {
     this.source = source;
-    this.directory = home.resolve("statistics");
+    this.root = home.resolve("statistics");
     this.least = leastCell;
     this.clock = clock;
   }
@@ -88,7 +91,9 @@ public final class SiteStatistics {
     if (source == null || !source.holdsTable()) {
       throw UserErrorException.refused("statistics are of tables, and this site has no table");
     }
-    Table table = null;
+    // Also for answers that are only repeated: a table that is gone gives none.
+    Table table = readTable(job);
+    Path directory = job.dataset() == null ? root : root.resolve(job.dataset() + DATASET_SUFFIX);
     Map<Path, Kept> fresh = new HashMap<>();
     List<Statistics.Summary> columns = new ArrayList<>();
     try {
@@ -96,19 +101,22 @@ public final class SiteStatistics {
         alive.run();
         // A job can reach a column by the site's name for it too: it is the same column.
         DataSource.Column here = source.column(asked.name(), false);
-        Path file = fileOf(here.name());
+        Path file = fileOf(directory, here.name());
         Kept kept = Files.notExists(file) ? fresh.get(file) : read(file);
         if (kept == null) {
-          table = table == null ? readTable(job) : table;
+
           here = table.entries().of(asked.name(), false);
-          kept = underOtherSpelling(table, table.indexOf(here.name()), fresh.values()).orElse(null);
+          kept =
+              underOtherSpelling(directory, table, table.indexOf(here.name()), fresh.values())
+                  .orElse(null);
         }
         if (kept == null) {
           kept = Kept.of(summary(table, asked, here));
+          requireNoNearCopy(directory, kept.answer());
           fresh.put(file, kept);
         }
         if (kept.format() == null && kept.answer().gaps() == least) {
-          table = table == null ? readTable(job) : table;
+
           kept =
               Kept.of(
                   corrected(
@@ -120,7 +128,8 @@ public final class SiteStatistics {
       }
       for (Path file : leaves ? fresh.keySet() : Set.<Path>of()) {
         DurableFiles.createOwnerOnlyDirectories(directory);
-        DurableFiles.syncDirectory(directory.getParent());
+        DurableFiles.syncDirectory(root);
+        DurableFiles.syncDirectory(root.getParent());
         DurableFiles.writeOwnerOnly(file, ConfigReader.toCanonicalJson(fresh.get(file)));
       }
     } catch (IOException e) {
@@ -153,7 +162,7 @@ public final class SiteStatistics {
             null);
   }
 
-  private Path fileOf(String column) {
+  private static Path fileOf(Path directory, String column) {
     return directory.resolve(Sha256.hex(column.getBytes(StandardCharsets.UTF_8)) + ".json");
   }
 
@@ -170,6 +179,35 @@ public final class SiteStatistics {
     return kept;
   }
 
+  /**
+   * Two data sets may hold nearly the same patients, and would then give the second answer that one
+   * refuses.
+   */
+  private void requireNoNearCopy(Path own, Statistics.Summary answer) throws IOException {
+    if (Files.notExists(root)) {
+      return;
+    }
+    List<Path> others;
+    try (Stream<Path> files = Files.walk(root)) {
+      others =
+          files
+              .filter(file -> file.toString().endsWith(".json") && !own.equals(file.getParent()))
+              .toList();
+    }
+    List<Statistics.Summary> near = new ArrayList<>();
+    for (Path file : others) {
+      Statistics.Summary earlier = read(file).answer();
+      if (NearAnswers.mayDifferByFew(answer, earlier, least)) {
+        near.add(Kinds.with(Kinds.with(earlier, "name", answer.name()), "date", answer.date()));
+      }
+    }
+    if (!near.isEmpty() && !near.contains(answer)) {
+      throw UserErrorException.refused(
+          "this site has answered for nearly the same values of %s from another data set, and gives no second answer: ask that data set"
+              .formatted(answer.name()));
+    }
+  }
+
   private Table readTable(JobSpec job) {
     Table table = Table.ofPersons(source, DataLimits.standard());
     table
@@ -182,12 +220,12 @@ public final class SiteStatistics {
   }
 
   /** The answer that a column has had: asking for AGE after age must not give a second one. */
-  private Optional<Kept> underOtherSpelling(Table table, int column, Collection<Kept> fresh)
-      throws IOException {
+  private Optional<Kept> underOtherSpelling(
+      Path directory, Table table, int column, Collection<Kept> fresh) throws IOException {
     if (column < 0) {
       return Optional.empty();
     }
-    Path byHeader = fileOf(table.names().get(column));
+    Path byHeader = fileOf(directory, table.names().get(column));
     if (!Files.notExists(byHeader)) {
       return Optional.of(read(byHeader));
     }

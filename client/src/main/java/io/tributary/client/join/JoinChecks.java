@@ -77,6 +77,13 @@ final class JoinChecks {
   }
 
   void checkData(SiteConfig config) throws IOException {
+    checkDataset(config);
+    for (String name : config.datasets().keySet()) {
+      checkDataset(config.forDataset(name));
+    }
+  }
+
+  private void checkDataset(SiteConfig config) throws IOException {
     for (TrainerRules trainer : config.trainers()) {
       if (!Files.isRegularFile(Path.of(trainer.program()))) {
         throw failed(

@@ -5,7 +5,6 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.certs.SigningRequest;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.home.SiteHome;
@@ -132,9 +131,7 @@ final class RootChange {
       ScratchDirectory.deleteTree(home.outbox());
       DurableFiles.syncDirectory(before.homePath());
     }
-    for (PrivacyAccount.Entry run : account.statement().runs()) {
-      account.ended(run.run());
-    }
+    account.endedAll();
   }
 
   /**

@@ -126,6 +126,11 @@ public final class TorchTrainer implements LocalTrainer {
     return EngineChoice.of(rules, GpuCard.installed(), EngineTrials.INSTALLED).words();
   }
 
+  /** The same engine and process for another data set of the site. */
+  public TorchTrainer on(ModelTrainer other) {
+    return new TorchTrainer(other, rules, device, exchange, process);
+  }
+
   String device() {
     return device;
   }
@@ -303,6 +308,11 @@ public final class TorchTrainer implements LocalTrainer {
   public LocalPlan plan(JobSpec job) {
     var unusedOrRefused = takes(job);
     return own.plan(job);
+  }
+
+  @Override
+  public void reload(JobSpec job) {
+    own.reload(job);
   }
 
   @Override

@@ -20,11 +20,44 @@ import org.jspecify.annotations.Nullable;
  * @param config a site's file, for its column names, words and units
  * @param layout keys under {@code data} that replace those of that file, such as {@code delimiter}
  * @param resize the size to which images are brought, such as 128x96
+ * @param dataset whose reading is taken from the site's file; null for the one at that path, or
+ *     else the default one
  */
 public record DataOptions(
-    @Nullable Path config, Map<String, Object> layout, @Nullable String resize) {
+    @Nullable Path config,
+    Map<String, Object> layout,
+    @Nullable String resize,
+    @Nullable String dataset) {
   /** Leaves everything to be detected. */
   public static final DataOptions DETECTED = new DataOptions(null, Map.of(), null);
+
+  public DataOptions(@Nullable Path config, Map<String, Object> layout, @Nullable String resize) {
+    this(config, layout, resize, null);
+  }
+
+  private @Nullable DataSource atSite(Path path) {
+    if (config == null) {
+      return null;
+    }
+    SiteConfig site = SiteConfig.read(config);
+    String absolute = path.toAbsolutePath().normalize().toString();
+    if (dataset != null
+        || site.datasets().isEmpty()
+        || (site.data() != null && site.data().path().equals(absolute))) {
+      return site.forDataset(dataset).data();
+    }
+    List<DataSource> atPath =
+        site.datasets().values().stream()
+            .map(SiteConfig.Dataset::data)
+            .filter(data -> data != null && data.path().equals(absolute))
+            .distinct()
+            .toList();
+    Require.that(
+        atPath.size() == 1 || (atPath.isEmpty() && site.data() != null),
+        "--dataset is missing: say as which of %s in %s the data is written"
+            .formatted(String.join(", ", site.datasets().keySet()), config));
+    return atPath.isEmpty() ? site.data() : atPath.get(0);
+  }
 
   /**
    * A file or a directory: JSON Lines, a query or images by their endings, else CSV.
@@ -32,7 +65,7 @@ public record DataOptions(
    * @param persons whether to keep the site's {@code data.person}, which only training needs
    */
   public DataSource table(Path path, boolean persons) {
-    DataSource site = config == null ? null : SiteConfig.read(config).data();
+    DataSource site = atSite(path);
     Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
     boolean json =
         DataFiles.at(path).stream().anyMatch(file -> DataFormat.at(file) == DataFormat.JSON_LINES);
@@ -71,7 +104,7 @@ public record DataOptions(
 
   /** Texts, with these columns in place of those of the site's file; either may be null. */
   public DataSource texts(Path path, @Nullable List<String> text, @Nullable String label) {
-    DataSource site = config == null ? null : SiteConfig.read(config).data();
+    DataSource site = atSite(path);
     Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
     keys.put("path", path.toString());
     if (text != null) {

@@ -7,6 +7,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -33,6 +34,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,8 +54,8 @@ import org.slf4j.LoggerFactory;
  * whoever trains on the same data for comparison.
  *
  * <p>Data that has changed is taken up by {@link #plan}, and only there: a task is worked with the
- * data that it was planned with. New data that cannot serve a job which the old can leaves the old
- * in use.
+ * data that it was planned with. A job begins only on the data as it is now. Once it has begun, new
+ * data that cannot serve it leaves the old in use.
  *
  * <p>ND4J is loaded by the first task on texts. {@link #plan} may run on another thread than the
  * tasks. A task's weights stay as they are, so that tasks of many sites may share them.
@@ -65,6 +67,7 @@ public final class ModelTrainer implements LocalTrainer {
   private static final long DATA_WAIT_MILLIS = 1_000;
 
   private static final int MAX_REFUSED_JOBS = 16;
+  private static final int MAX_BEGUN_JOBS = 256;
   private static final int NAMED_RECORDS = 20;
 
   static final String NO_TABLE =
@@ -81,6 +84,7 @@ public final class ModelTrainer implements LocalTrainer {
   // Guarded by this: changed data that is not yet in use, and jobs that it cannot serve.
   private List<SiteData> candidate;
   private final Set<JobSpec> refusedFor = new HashSet<>();
+  private final Set<JobSpec> begun = new LinkedHashSet<>(); // guarded by this
 
   private ModelTrainer(
       TrainingEngine engine, boolean ownsEngine, DataWatch watch, List<SiteData> data) {
@@ -135,10 +139,58 @@ public final class ModelTrainer implements LocalTrainer {
     }
   }
 
+  /** Refuses unless the newest data here is what its source holds now. */
+  private void requireCurrent() {
+    if (watch == null) {
+      return;
+    }
+    SiteData now;
+    try {
+      now =
+          watch
+              .current(DATA_WAIT_MILLIS)
+              .orElseThrow(
+                  () ->
+                      new TaskRefusedException(
+                          "this site is still reading its data: ask again in a moment",
+                          Outlook.READING.cause(null)));
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(
+          "this site's data is gone or cannot be read now: its log says why", e);
+    }
+    if (now != (candidate == null ? data : candidate).get(0)) {
+      candidate = List.of(now);
+      refusedFor.clear();
+    }
+  }
+
+  private void noteBegun(JobSpec job) {
+    if (watch != null && begun.add(job) && begun.size() > MAX_BEGUN_JOBS) {
+      begun.remove(begun.iterator().next());
+    }
+  }
+
+  private void refreshFor(JobSpec job) {
+    if (watch == null || begun.contains(job)) {
+      lookForChanges();
+    } else {
+      requireCurrent();
+    }
+  }
+
+  @Override
+  public synchronized void reload(JobSpec job) {
+    if (watch != null) {
+      begun.remove(job);
+      refusedFor.remove(job);
+      watch.expire();
+    }
+  }
+
   /** Of the newest data; a task at hand keeps the data that it was planned with. */
   @Override
   public synchronized SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
-    lookForChanges();
+    requireCurrent();
     List<SiteData> newest = candidate == null ? data : candidate;
     SiteCheck table = job.data().features() == null ? null : table(job, newest.get(0)).check();
     if (table != null && table.refusal() != null) {
@@ -151,7 +203,8 @@ public final class ModelTrainer implements LocalTrainer {
 
   @Override
   public synchronized PrivateData records(JobSpec job) {
-    lookForChanges();
+    refreshFor(job);
+    noteBegun(job);
     SiteData site = (candidate == null ? data : candidate).get(0);
     if (job.modelConfig() instanceof TableConfig table) {
       requireKind(job, site);
@@ -232,7 +285,7 @@ public final class ModelTrainer implements LocalTrainer {
 
   @Override
   public synchronized TableColumns columns(JobSpec job) {
-    lookForChanges();
+    requireCurrent();
     SiteData site = (candidate == null ? data : candidate).get(0);
     requireKind(job, site);
     return site.columns(job.analysis());
@@ -258,8 +311,14 @@ public final class ModelTrainer implements LocalTrainer {
 
   @Override
   public synchronized LocalPlan plan(JobSpec job) {
-    lookForChanges();
-    if (candidate == null || refusedFor.contains(job)) {
+    refreshFor(job);
+    LocalPlan plan = planOnNewest(job);
+    noteBegun(job);
+    return plan;
+  }
+
+  private LocalPlan planOnNewest(JobSpec job) {
+    if (candidate == null || (begun.contains(job) && refusedFor.contains(job))) {
       return plan(job, data);
     }
     try {
@@ -269,6 +328,9 @@ public final class ModelTrainer implements LocalTrainer {
       LOG.info("the data has changed: from now on {} training examples", plan.exampleCount());
       return plan;
     } catch (TaskRefusedException e) {
+      if (!begun.contains(job)) {
+        throw e;
+      }
       return planWithOld(job, e);
     }
   }

@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.internal.files.FileChanges;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +27,7 @@ final class DataFingerprintTest {
   }
 
   private String look() throws IOException {
-    return DataWatch.fingerprint(DataSource.of(directory.toString()), Readings.LIMITS);
+    return FileChanges.fingerprint(DataSource.of(directory.toString()), Readings.LIMITS);
   }
 
   @Test
@@ -66,7 +67,7 @@ final class DataFingerprintTest {
   @Test
   void thereIsNoneOfNothing() {
     assertThatThrownBy(
-            () -> DataWatch.fingerprint(DataSource.of(directory + "/none"), Readings.LIMITS))
+            () -> FileChanges.fingerprint(DataSource.of(directory + "/none"), Readings.LIMITS))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("does not exist");
   }

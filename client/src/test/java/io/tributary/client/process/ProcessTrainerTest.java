@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -328,5 +329,24 @@ class ProcessTrainerTest {
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("stopping");
     assertThat(children()).isEmpty();
+  }
+
+  @Test
+  void aNewJobGetsANewProcessWhichReadsItsDataAgain() throws IOException {
+    ProcessTrainer trainer = trainer("opaque", PATIENT);
+    Supplier<List<ProcessHandle>> afterReload =
+        () -> {
+          trainer.reload(ProcessJobs.job());
+          trainer.plan(ProcessJobs.job());
+          return ProcessHandle.current()
+              .children()
+              .filter(ProcessTrainerTest::isOfThisTest)
+              .toList();
+        };
+    List<ProcessHandle> answering = afterReload.get();
+    assertThat(afterReload.get())
+        .as("its first task follows its answer at once")
+        .isEqualTo(answering);
+    assertThat(afterReload.get()).anyMatch(process -> !answering.contains(process));
   }
 }

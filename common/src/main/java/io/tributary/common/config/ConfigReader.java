@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
@@ -28,6 +29,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -200,6 +202,16 @@ public final class ConfigReader {
   /** Both mappers name keys alike. */
   private static Map<String, JavaType> keys(ObjectMapper mapper, JavaType type) {
     Map<String, JavaType> known = new TreeMap<>();
+    Map<String, RecordComponent> components =
+        type.isRecordType() ? Kinds.components(type.getRawClass()) : Map.of();
+    if (components.values().stream().anyMatch(ConfigReader::isUnwrapped)) {
+      components.forEach(
+          (key, component) -> {
+            JavaType part = mapper.constructType(component.getGenericType());
+            known.putAll(isUnwrapped(component) ? keys(mapper, part) : Map.of(key, part));
+          });
+      return known;
+    }
     for (BeanPropertyDefinition property :
         mapper.getDeserializationConfig().introspect(type).findProperties()) {
       known.put(property.getName(), property.getPrimaryType());
@@ -209,6 +221,11 @@ public final class ConfigReader {
       }
     }
     return known;
+  }
+
+  /** Whether its keys stand beside those of its record. */
+  private static boolean isUnwrapped(RecordComponent component) {
+    return component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
   }
 
   private static void refuseUnknownKeys(

@@ -200,6 +200,19 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
             hex(message.getJobNews().getJobDigest()));
         return "announced";
       }
+      case CATALOGUE -> {
+        List<String> listed =
+            message.getCatalogue().getDatasetsList().stream()
+                .map(
+                    each ->
+                        "%s (%d columns)"
+                            .formatted(
+                                each.getName().isEmpty() ? "the default" : each.getName(),
+                                each.getColumnsCount()))
+                .toList();
+        Collections.addAll(facts, "datasets", OneLine.of(String.join(", ", listed)));
+        return listed.isEmpty() ? null : "listed-names";
+      }
       case CONSENT -> {
         Collections.addAll(
             facts,

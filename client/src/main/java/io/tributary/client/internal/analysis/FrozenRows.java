@@ -4,6 +4,7 @@ import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
@@ -63,7 +64,8 @@ public record FrozenRows(long rows, boolean masked, int sites, List<String> name
           && these.wouldExpose(read(other))) {
         throw new TaskRefusedException(
             "these columns are in a masked sum of run %s with other sites, and the difference would expose a site: this site allows that only with policy.repeat-masked: true"
-                .formatted(run));
+                .formatted(run),
+            Outlook.LASTING.cause(null));
       }
     }
     if (order.id().round() == 1) {

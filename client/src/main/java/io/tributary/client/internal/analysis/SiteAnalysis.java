@@ -122,7 +122,7 @@ public final class SiteAnalysis<S> {
   }
 
   UsedRows usedRows() {
-    return UsedRows.of(job.analysis(), rows);
+    return UsedRows.of(job.analysis(), rows).in(job.dataset());
   }
 
   /** Whether small counts at this site keep a figure out of the result. */

@@ -12,9 +12,11 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +26,10 @@ import org.jspecify.annotations.Nullable;
  * @param sets by what they are, such as "values of age"
  * @param curve the step and the group of survival curves, which decide how they are thinned; else
  *     null
+ * @param dataset null for the default one
  */
-record UsedRows(Map<String, RowSet> sets, @Nullable String curve) {
+record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable String dataset) {
+  private static final String VALUES = "values of ";
   private static final String EVENTS = "events of ";
 
   /**
@@ -54,7 +58,7 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve) {
     for (Variable variable : rules.variables()) {
       BitSet present = rows.withValuesIn(List.of(variable.name()));
       present.and(used);
-      sets.put("values of " + name(variable), RowSet.of(present, keys(variable, rows)));
+      sets.put(VALUES + name(variable), RowSet.of(present, keys(variable, rows)));
     }
     if (rules.event() != null) {
       sets.put(
@@ -65,7 +69,12 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve) {
         sets,
         rules.grid() == null
             ? null
-            : rules.grid().step() + (rules.group() == null ? "" : " by " + name(rules.group())));
+            : rules.grid().step() + (rules.group() == null ? "" : " by " + name(rules.group())),
+        null);
+  }
+
+  UsedRows in(@Nullable String name) {
+    return new UsedRows(sets, curve, name);
   }
 
   private static String name(Variable variable) {
@@ -109,6 +118,39 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve) {
 
   /** How these differ by only a few from those of an earlier analysis, if they do. */
   Optional<String> smallDifference(UsedRows earlier, int leastCell) {
+    if (Objects.equals(dataset, earlier.dataset)) {
+      return differenceByName(earlier, leastCell);
+    }
+    // Another data set may hold the same patients, under any names. Only its values can show that.
+
+    boolean sameColumn =
+        values().anyMatch(own -> earlier.values().anyMatch(other -> own.table == other.table));
+    if (!sameColumn && values().allMatch(own -> earlier.distanceTo(own) >= leastCell)) {
+      return Optional.empty();
+    }
+    return differenceByName(earlier, leastCell)
+        .or(
+            () ->
+                Optional.of("its values differ by fewer than %s from those".formatted(leastCell))
+                    .filter(
+                        any ->
+                            values()
+                                .anyMatch(
+                                    own -> Verdict.isSmall(earlier.distanceTo(own), leastCell))));
+  }
+
+  private Stream<RowSet> values() {
+    return sets.entrySet().stream()
+        .filter(set -> set.getKey().startsWith(VALUES))
+        .map(Map.Entry::getValue);
+  }
+
+  /** Of the nearest column here. */
+  private long distanceTo(RowSet column) {
+    return values().mapToLong(column::distance).min().orElse(Long.MAX_VALUE);
+  }
+
+  private Optional<String> differenceByName(UsedRows earlier, int leastCell) {
     Optional<String> few =
         sets.entrySet().stream()
             .filter(

@@ -36,4 +36,7 @@ public interface JobExaminer {
   Optional<String> objection(JobSpec job);
 
   Finding examine(String run, JobSpec job);
+
+  /** How many rounds of a run this site's copy of the log has. */
+  int publishedRounds(String run);
 }

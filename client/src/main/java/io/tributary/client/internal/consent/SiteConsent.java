@@ -205,12 +205,16 @@ public final class SiteConsent {
   }
 
   private void found(AnnouncedRun run, Finding finding) {
+    boolean first = finding.declines() && declined.add(run.id);
+    if (first) {
+      audit.note("site", "declined-job", "run", run.id, "round", examiner.publishedRounds(run.id));
+    }
     if (finding.kind() == Kind.NOT_ASKED) {
       LOG.info("run={} is declined: {}", run.id, finding.reason());
     } else if (finding.declines() && !finding.equals(run.finding())) {
       String reason = OneLine.of(finding.reason());
       LOG.warn("run={} is declined: {}", run.id, reason);
-      if (declined.add(run.id)) {
+      if (first) {
         audit.event(
             "declined", nameOf(run.id), "Job " + nameOf(run.id) + " is declined: " + reason);
       }

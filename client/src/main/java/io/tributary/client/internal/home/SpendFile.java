@@ -2,6 +2,7 @@ package io.tributary.client.internal.home;
 
 import static io.tributary.common.config.UserErrorException.refused;
 
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -23,6 +24,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -152,6 +154,7 @@ public final class SpendFile {
    * @param whole whether all of it fitted the budget; else it reserves nothing, and takes what is
    *     left
    * @param heardMillis when it last offered a task, to a day; 0 once it is over
+   * @param dataset null for the default one
    */
   public record Plan(
       String job,
@@ -162,7 +165,12 @@ public final class SpendFile {
       double sigma,
       double judgeSigma,
       boolean whole,
-      long heardMillis) {}
+      long heardMillis,
+      String dataset) {
+    public String datasetName() {
+      return Objects.requireNonNullElse(dataset, SiteDatasets.DEFAULT);
+    }
+  }
 
   /**
    * What a site has sent in a run, by the coordinator's ledger.

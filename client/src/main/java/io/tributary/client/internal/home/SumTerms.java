@@ -25,9 +25,10 @@ import java.util.Optional;
  * @param label the column that a model of a table learns; else null
  * @param training digest of what decides an update, beside the data and the model
  * @param sites all that are in every sum of the run; null if a sum may have other ones
+ * @param rows null at a site without named data sets, or if they are not known
  */
-public record SumTerms(String label, String training, List<String> sites) {
-  private static final int MAX_BYTES = 4 << 10;
+public record SumTerms(String label, String training, List<String> sites, RowSample rows) {
+  private static final int MAX_BYTES = 16 << 10;
 
   public static SumTerms of(TaskOrder order) {
     return of(
@@ -48,7 +49,12 @@ public record SumTerms(String label, String training, List<String> sites) {
         Sha256.hex(
             ConfigReader.toCanonicalJson(
                 List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
-        fixed ? members.stream().map(SiteName::value).toList() : null);
+        fixed ? members.stream().map(SiteName::value).toList() : null,
+        null);
+  }
+
+  public SumTerms on(RowSample sample) {
+    return new SumTerms(label, training, sites, sample);
   }
 
   /**
@@ -57,6 +63,7 @@ public record SumTerms(String label, String training, List<String> sites) {
    */
   public boolean mayFollow(SumTerms earlier) {
     return (label != null && earlier.label != null && !label.equals(earlier.label))
+        || (rows != null && earlier.rows != null && rows.isApartFrom(earlier.rows))
         || (sites != null && sites.equals(earlier.sites) && !training.equals(earlier.training));
   }
 

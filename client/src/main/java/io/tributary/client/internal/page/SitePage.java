@@ -7,14 +7,16 @@ import io.tributary.client.ClientCore;
 import io.tributary.client.ClientStatus;
 import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SitePolicy;
 import io.tributary.client.UpdateExplanation;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.storage.HomeStorage;
 import io.tributary.client.internal.task.ClientTasks;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
@@ -53,6 +55,7 @@ public final class SitePage implements PageServer.Subject {
   private static final int SHOWN = 20;
 
   private final SiteConfig config;
+  private final SiteDatasets datasets;
   private final ClientCore core;
   private final AgentThread agent;
   private final Audit audit;
@@ -76,6 +79,7 @@ public final class SitePage implements PageServer.Subject {
     this.reviews = new JobReviews(new ApprovalFiles(config.homePath(), audit), explain);
     this.audit = audit;
     this.config = config;
+    this.datasets = SiteDatasets.of(config);
     this.core = core;
     this.agent = agent;
     this.site = site;
@@ -99,7 +103,7 @@ public final class SitePage implements PageServer.Subject {
   }
 
   private boolean asksSteward() {
-    return config.policy().approval() == SitePolicy.Approval.STEWARD;
+    return datasets.hasSteward();
   }
 
   @Override
@@ -192,6 +196,7 @@ public final class SitePage implements PageServer.Subject {
                     Look.PLAIN,
                     List.of(
                         "This site takes every job that its policy allows. With policy.approval: steward in its file, a person approves each one here.")),
+            datasetTable(storage.account(site)),
             new Sheet.Table(
                 "Finished models",
                 List.of("run", "directory, for tributary predict --model, or model show"),
@@ -228,7 +233,9 @@ public final class SitePage implements PageServer.Subject {
             new Sheet.Table(
                 "Privacy spent",
                 List.of("run", "updates", "evaluations", "missing rounds", "epsilon"),
-                budget.runs().stream()
+                datasets.byName().keySet().stream()
+                    .flatMap(name -> storage.account(site).statement(name).runs().stream())
+                    .distinct()
                     .map(
                         run ->
                             row(
@@ -240,6 +247,35 @@ public final class SitePage implements PageServer.Subject {
                     .toList())));
   }
 
+  private Sheet.Table datasetTable(SpendAccount account) {
+    List<List<Object>> rows = new ArrayList<>();
+    datasets
+        .byName()
+        .forEach(
+            (name, entry) -> {
+              PrivacyAccount.Statement budget = account.statement(name);
+              rows.add(
+                  row(
+                      name.equals(SiteDatasets.DEFAULT) ? "(default)" : name,
+                      Optional.ofNullable(entry.source())
+                          .map(DataSource::path)
+                          .orElse("read by its trainers"),
+                      entry.policy().approval().toString(),
+                      datasets.listed().containsKey(name) ? "yes" : "no",
+                      budget.budget() == null
+                          ? "none"
+                          : "%s: epsilon %s of %s spent"
+                              .formatted(
+                                  entry.ownBudget() == null ? "the site's" : "its own",
+                                  Sheet.number(budget.spent()),
+                                  Sheet.number(budget.budget()))));
+            });
+    return new Sheet.Table(
+        "Data sets",
+        List.of("name", "path", "approval", "listed at the coordinator", "privacy budget"),
+        rows);
+  }
+
   private Sheet.Section leaving(Optional<UpdateTerms> last) {
     Map<String, Cell> facts =
         last.map(
@@ -248,6 +284,8 @@ public final class SitePage implements PageServer.Subject {
                         ? facts(
                             "for job",
                             terms.job().name(),
+                            "data set",
+                            terms.job().dataset(),
                             "statistics",
                             Cell.of(
                                 "counts and sums, without noise: tributary client explain shows them",
@@ -255,6 +293,8 @@ public final class SitePage implements PageServer.Subject {
                         : facts(
                             "for job",
                             terms.job().name(),
+                            "data set",
+                            terms.job().dataset(),
                             "columns that it reads",
                             terms.job().data().features() != null
                                 ? PolicyChecks.columnsOf(terms.job())
@@ -266,14 +306,19 @@ public final class SitePage implements PageServer.Subject {
                                 + " bytes, its weight "
                                 + terms.weight()
                                 + terms.job().trainingMetrics().stream()
-                                    .filter(metric -> PolicyChecks.lets(config.policy(), metric))
+                                    .filter(
+                                        metric ->
+                                            PolicyChecks.lets(
+                                                datasets.policyFor(terms.job()), metric))
                                     .map(name -> ", " + name)
                                     .collect(Collectors.joining()),
                             "each evaluation",
-                            !PolicyChecks.lets(config.policy(), PolicyChecks.LOSS)
+                            !PolicyChecks.lets(datasets.policyFor(terms.job()), PolicyChecks.LOSS)
                                 ? "nothing"
                                 : (terms.privacy() == null
-                                        ? PolicyChecks.lets(config.policy(), PolicyChecks.SCORES)
+                                        ? PolicyChecks.lets(
+                                                datasets.policyFor(terms.job()),
+                                                PolicyChecks.SCORES)
                                             ? "the loss, and counts or sums of the answers, over "
                                             : "the loss over "
                                         : "the loss with noise, over ")

@@ -39,7 +39,8 @@ public final class NoisePlan {
         sigma,
         judgeSigma,
         true,
-        0);
+        0,
+        job.dataset());
   }
 
   /**

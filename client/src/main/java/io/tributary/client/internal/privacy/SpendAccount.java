@@ -16,6 +16,7 @@ import io.tributary.client.internal.home.SpendFile.Line;
 import io.tributary.client.internal.home.SpendFile.Plan;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.PrivateData;
 import io.tributary.common.config.OneLine;
@@ -68,7 +69,7 @@ public final class SpendAccount {
   private static final double SHOWN_DELTA = 1e-6;
 
   private final SpendFile file; // null: nothing is written
-  private final SiteBudget budget; // null: no bound
+  private final Budgets budgets;
   private final Clock clock;
   private final long openedMillis;
   private final long openedNanos = System.nanoTime();
@@ -140,9 +141,9 @@ public final class SpendAccount {
     }
   }
 
-  private SpendAccount(SpendFile file, byte[] secretWithoutFile, SiteBudget budget, Clock clock) {
+  private SpendAccount(SpendFile file, byte[] secretWithoutFile, Budgets budgets, Clock clock) {
     this.file = file;
-    this.budget = budget;
+    this.budgets = budgets;
     this.clock = clock;
     this.openedMillis = clock.millis();
     this.secret =
@@ -155,8 +156,8 @@ public final class SpendAccount {
   }
 
   /** Opens the account of a home that the caller holds. */
-  public static SpendAccount open(Path home, SiteBudget budget, Clock clock) {
-    SpendAccount account = new SpendAccount(new SpendFile(home), null, budget, clock);
+  public static SpendAccount open(Path home, Budgets budgets, Clock clock) {
+    SpendAccount account = new SpendAccount(new SpendFile(home), null, budgets, clock);
     try {
       account.file.settle();
     } catch (IOException e) {
@@ -173,14 +174,15 @@ public final class SpendAccount {
 
   /** An account that ends with the process. */
   public static SpendAccount inMemory(byte[] secret, SiteBudget budget, Clock clock) {
-    return new SpendAccount(null, secret, budget, clock);
+    return new SpendAccount(null, secret, Budgets.single(budget), clock);
   }
 
   /** Reads a site's account to look at it, also while its client runs. */
   public static SpendAccount read(SiteConfig site) {
     return SiteHome.lacksAccount(site.homePath())
-        ? inMemory(SpendFile.newSecret(), site.privacy(), Clock.systemUTC())
-        : new SpendAccount(new SpendFile(site.homePath()), null, site.privacy(), Clock.systemUTC());
+        ? new SpendAccount(null, SpendFile.newSecret(), Budgets.of(site), Clock.systemUTC())
+        : new SpendAccount(
+            new SpendFile(site.homePath()), null, Budgets.of(site), Clock.systemUTC());
   }
 
   /**
@@ -209,12 +211,16 @@ public final class SpendAccount {
     try (HomeLock lock = HomeLock.acquire(site.homePath())) {
       SiteHome.keepThreads(lock.home(), TrainingChoices.threadsOrAllCores(site.training()));
       var unusedMade = SiteHome.open(lock.home());
-      open(lock.home(), site.privacy(), Clock.systemUTC())
+      open(lock.home(), Budgets.of(site), Clock.systemUTC())
           .write(Line.missing(name, rounds, sigma, rate, steps, judgeSigma));
     } catch (IOException e) {
       throw failed(
           "the line was not written (" + OneLine.of(e) + "): check the disk of " + site.home(), e);
     }
+  }
+
+  public Budgets budgets() {
+    return budgets;
   }
 
   // ---- after a restore ----
@@ -283,7 +289,7 @@ public final class SpendAccount {
 
   /** Whether a job is this account's matter: all are at a site with a budget. */
   public boolean governs(JobSpec job) {
-    return (budget != null && !job.asksStatistics() && job.analysis() == null)
+    return (budgets.covering(job) != null && !job.asksStatistics() && job.analysis() == null)
         || job.protectsRecords(); // of those, the policy decides
   }
 
@@ -300,6 +306,7 @@ public final class SpendAccount {
               .formatted(data.missingColumns()));
     }
     int count = data.records().count();
+    SiteBudget budget = budgets.covering(job);
     double delta = Math.max(job.privacy().delta(), budget == null ? 0 : budget.delta());
     if (delta * count >= 1) {
       throw usage(
@@ -344,7 +351,8 @@ public final class SpendAccount {
     Plan plan = plan(terms, "");
     JobSpec job = terms.job();
     IntToDoubleFunction cost = order -> new Run().with(plan, plan.rounds(), order);
-    Statement now = statement();
+    SiteBudget budget = budgets.covering(job);
+    Statement now = statement(plan.datasetName());
     List<String> lines = new ArrayList<>();
     lines.add(
         String.format(
@@ -365,7 +373,8 @@ public final class SpendAccount {
             PrivacyAccount.shown(now.delta()),
             Accountant.epsilon(cost, now.delta()),
             Accountant.epsilon(
-                order -> promised(null, order) + cost.applyAsDouble(order), now.delta())));
+                order -> promised(plan.datasetName(), null, order) + cost.applyAsDouble(order),
+                now.delta())));
     lines.add(
         String.format(
             Locale.ROOT,
@@ -378,12 +387,13 @@ public final class SpendAccount {
             ? "A record is a person, with all of that person's rows."
             : "A record is ONE row or text. If a person has several, state data.person in the"
                 + " site's file.");
-    if (!fits(null, cost) && budget.partial()) {
+    if (!fits(plan, null, cost) && budget.partial()) {
       lines.add(
           "The budget lasts for %d of these rounds. If round.quorum needs this site, the job then fails, and what was spent stays spent."
               .formatted(
                   IntStream.range(1, job.rounds())
-                      .takeWhile(rounds -> fits(null, order -> new Run().with(plan, rounds, order)))
+                      .takeWhile(
+                          rounds -> fits(plan, null, order -> new Run().with(plan, rounds, order)))
                       .count()));
     }
     lines.add(
@@ -410,19 +420,22 @@ public final class SpendAccount {
   }
 
   private Plan plan(PrivateTerms terms, String jobDigest) {
-    return NoisePlan.of(terms.job(), jobDigest, terms.rate(), budget);
+    return NoisePlan.of(terms.job(), jobDigest, terms.rate(), budgets.covering(terms.job()));
   }
 
   private void requireRoom(Run run, Plan plan, int roundsBehind) {
     int toCome = plan.rounds() - roundsBehind;
+    SiteBudget budget = budgets.covering(plan.datasetName());
     if (budget == null
         || fits(
-            run, order -> run.with(plan, budget.partial() ? Math.min(1, toCome) : toCome, order))) {
+            plan,
+            run,
+            order -> run.with(plan, budget.partial() ? Math.min(1, toCome) : toCome, order))) {
       return;
     }
     int more =
         IntStream.range(1, toCome)
-            .filter(rounds -> !fits(run, order -> run.with(plan, rounds, order)))
+            .filter(rounds -> !fits(plan, run, order -> run.with(plan, rounds, order)))
             .findFirst()
             .orElse(toCome);
     throw refused(
@@ -434,18 +447,33 @@ public final class SpendAccount {
   }
 
   /** Whether the budget has room for a run at this cost, beside all others. */
-  private boolean fits(Run run, IntToDoubleFunction cost) {
+  private boolean fits(Plan plan, Run run, IntToDoubleFunction cost) {
+    SiteBudget budget = budgets.covering(plan.datasetName());
     if (budget == null) {
       return true;
     }
     int order = Accountant.budgetOrder(budget.epsilon(), budget.delta());
-    return promised(run, order) + cost.applyAsDouble(order)
+    return promised(plan.datasetName(), run, order) + cost.applyAsDouble(order)
         <= Accountant.capacity(budget.epsilon(), budget.delta(), order);
   }
 
+  /** The runs that count against the budget which covers a data set. */
+  private Map<String, Run> chargedTo(String dataset) {
+    Map<String, Run> charged = new LinkedHashMap<>();
+    runs.forEach(
+        (name, run) -> {
+          Plan plan =
+              run.plan == null && shown.containsKey(name) ? shown.get(name).plan() : run.plan;
+          if (budgets.counts(plan == null ? null : plan.datasetName(), dataset)) {
+            charged.put(name, run);
+          }
+        });
+    return charged;
+  }
+
   /** What all other runs have spent; those under way with their rounds to come. */
-  private double promised(Run except, int order) {
-    return runs.values().stream()
+  private double promised(String dataset, Run except, int order) {
+    return chargedTo(dataset).values().stream()
         .filter(run -> run != except)
         .mapToDouble(
             run ->
@@ -487,6 +515,7 @@ public final class SpendAccount {
           isUnderWay(run)
               ? plan.whole()
               : fits(
+                  plan,
                   run,
                   order ->
                       run.with(
@@ -538,7 +567,10 @@ public final class SpendAccount {
     // reserved.
     DoublePredicate reserved =
         sigma ->
-            fits(run, at -> run.training(at) + toCome * Accountant.cost(terms.rate(), sigma, at));
+            fits(
+                run.plan,
+                run,
+                at -> run.training(at) + toCome * Accountant.cost(terms.rate(), sigma, at));
     double sigma = least >= run.plan.sigma() || reserved.test(least) ? least : run.plan.sigma();
     requireFit(Line.train(task, sigma, terms.rate(), job.local().steps(), LogEntry.NOTHING));
     return sigma;
@@ -572,6 +604,7 @@ public final class SpendAccount {
     Run more = new Run();
     more.add(line);
     if (!fits(
+        run.plan,
         run,
         order ->
             Math.max(
@@ -607,6 +640,13 @@ public final class SpendAccount {
     }
   }
 
+  /** Every run is over, under whichever budget. */
+  public synchronized void endedAll() throws IOException {
+    for (String name : runs.keySet()) {
+      ended(name);
+    }
+  }
+
   /** Whether a run has ended, or has been silent for long by a clock that has not jumped. */
   public synchronized boolean isOver(String name) {
     return runs.containsKey(name) && !isUnderWay(run(name)) && isClockSteady();
@@ -637,10 +677,17 @@ public final class SpendAccount {
   // ---- the lines ----
 
   /** What is spent, run by run. */
-  public synchronized Statement statement() {
+  public Statement statement() {
+    return statement(SiteDatasets.DEFAULT);
+  }
+
+  /** The same of the budget that covers a data set. */
+  public synchronized Statement statement(String dataset) {
+    SiteBudget budget = budgets.covering(dataset);
+    Map<String, Run> charged = chargedTo(dataset);
     double delta = budget == null ? SHOWN_DELTA : budget.delta();
     List<Entry> entries = new ArrayList<>();
-    runs.forEach(
+    charged.forEach(
         (name, run) ->
             entries.add(
                 new Entry(
@@ -654,8 +701,8 @@ public final class SpendAccount {
         budget == null ? null : budget.epsilon(),
         delta,
         Accountant.epsilon(
-            order -> runs.values().stream().mapToDouble(run -> run.spent(order)).sum(), delta),
-        Accountant.epsilon(order -> promised(null, order), delta),
+            order -> charged.values().stream().mapToDouble(run -> run.spent(order)).sum(), delta),
+        Accountant.epsilon(order -> promised(dataset, null, order), delta),
         entries);
   }
 
@@ -670,7 +717,8 @@ public final class SpendAccount {
             plan.sigma(),
             plan.judgeSigma(),
             whole,
-            heardMillis);
+            heardMillis,
+            plan.dataset());
     if (file != null) {
       file.keep(name, heard);
     }

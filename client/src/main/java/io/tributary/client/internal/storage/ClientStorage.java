@@ -5,6 +5,7 @@ import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
+import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
@@ -133,12 +134,13 @@ public interface ClientStorage {
    * The models from which other runs have published a masked round with this site's update, and
    * those runs; without the runs that this order {@code SumTerms.mayFollow}.
    */
-  default Map<Digest, String> maskedBases(TaskOrder order) throws IOException {
+  default Map<Digest, String> maskedBases(TaskOrder order, Supplier<RowSample> rows)
+      throws IOException {
     return Map.of();
   }
 
   /** Keeps the {@code SumTerms} of a masked order. */
-  default void keepSumTerms(TaskOrder order) throws IOException {}
+  default void keepSumTerms(TaskOrder order, Supplier<RowSample> rows) throws IOException {}
 
   /** Holds a task of an analysis to its {@code FrozenRows}. */
   default void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {}

@@ -2,7 +2,6 @@ package io.tributary.client.internal.storage;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
-import io.tributary.client.SiteBudget;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.FrozenRows;
 import io.tributary.client.internal.home.BaseCache;
@@ -10,12 +9,14 @@ import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
+import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.NewestEvidence;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.SiteDatasets;
@@ -47,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,8 +74,8 @@ public final class HomeStorage implements ClientStorage {
       WireLimits limits,
       StatementVerifier verifier,
       Clock clock,
-      SiteBudget budget) {
-    this.account = SpendAccount.open(home.outbox().getParent(), budget, clock);
+      Budgets budgets) {
+    this.account = SpendAccount.open(home.outbox().getParent(), budgets, clock);
     this.limits = limits;
     this.verifier = verifier;
     this.home = home;
@@ -290,12 +292,16 @@ public final class HomeStorage implements ClientStorage {
   }
 
   @Override
-  public void keepSumTerms(TaskOrder order) throws IOException {
-    SumTerms.of(order).keep(home.sumTerms(order.id().runId()));
+  public void keepSumTerms(TaskOrder order, Supplier<RowSample> rows) throws IOException {
+    Path file = home.sumTerms(order.id().runId());
+    if (Files.notExists(file)) {
+      SumTerms.of(order).on(rows.get()).keep(file);
+    }
   }
 
   @Override
-  public Map<Digest, String> maskedBases(TaskOrder order) throws IOException {
+  public Map<Digest, String> maskedBases(TaskOrder order, Supplier<RowSample> rows)
+      throws IOException {
     Map<Digest, String> all = new HashMap<>();
     for (Path file : SiteHome.newestFirst(home.log(), "*" + LogFile.SUFFIX)) {
       if (!file.equals(SiteLog.fileOf(home.log(), order.id().runId()))) {
@@ -305,7 +311,7 @@ public final class HomeStorage implements ClientStorage {
         Map<Digest, String> bases = scans.get(file).maskedBases();
         Optional<SumTerms> earlier =
             bases.values().stream().findAny().map(home::sumTerms).flatMap(SumTerms::read);
-        if (earlier.isEmpty() || !SumTerms.of(order).mayFollow(earlier.get())) {
+        if (earlier.isEmpty() || !SumTerms.of(order).on(rows.get()).mayFollow(earlier.get())) {
           all.putAll(bases);
         }
       }

@@ -5,11 +5,13 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.OpenAnalyses;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
+import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
+import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
@@ -45,6 +47,7 @@ import java.nio.ByteOrder;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -79,6 +82,8 @@ public final class ClientTraining {
   private final CrashPoint crash;
   private final SiteDatasets datasets;
   final OpenAnalyses analyses;
+  private final Map<String, RowSample> samples =
+      Collections.synchronizedMap(RecentKeys.map()); // by run
 
   public ClientTraining(
       SiteName site,
@@ -105,7 +110,7 @@ public final class ClientTraining {
       return sum(order, weights(model), control);
     }
     if (order.masking() != null) {
-      storage.keepSumTerms(order);
+      storage.keepSumTerms(order, () -> rows(order));
     }
     if (terms.privacy() != null) {
       return trainOnce(order, model, control);
@@ -151,17 +156,30 @@ public final class ClientTraining {
     return ready;
   }
 
+  /** Null unless the site has data sets to tell apart. */
+  private RowSample rows(TaskOrder order) {
+    JobSpec job = order.terms().job();
+    return datasets
+        .sourceFor(job)
+        .filter(any -> datasets.hasNamed())
+        .map(
+            source ->
+                samples.computeIfAbsent(order.id().runId(), run -> RowSample.read(source, job)))
+        .orElse(null);
+  }
+
   /** Two sums of the same updates, one without some site, give that site's update. */
   private void requireNoRepeat(TaskOrder order, float[] weights) throws IOException {
     Map<Digest, String> used =
         datasets.policyFor(order.terms().job()).repeatMasked()
             ? Map.of()
-            : storage.maskedBases(order);
+            : storage.maskedBases(order, () -> rows(order));
     String run = used.isEmpty() ? null : used.get(digest(weights));
     if (run != null) {
       throw new TaskRefusedException(
-          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: end this job by `job stop`, then start from other weights (`job clone --from-head`), add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
-              .formatted(run));
+          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights (`job clone --from-head`), add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
+              .formatted(run),
+          Outlook.LASTING.cause(null));
     }
   }
 

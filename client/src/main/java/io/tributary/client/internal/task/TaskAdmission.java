@@ -350,7 +350,8 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   /** A site that joins late pays only for the rounds to come. */
-  private int publishedRounds(String run) {
+  @Override
+  public int publishedRounds(String run) {
     try {
       return run == null || storage.logs().isEmpty()
           ? 0
@@ -477,7 +478,9 @@ public final class TaskAdmission implements JobExaminer {
     SiteCheck check = new SiteCheck(null, null);
     try {
       PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
-      SpendAccount.requirePrivate(job);
+      if (run != null) {
+        SpendAccount.requirePrivate(job); // whatever the data is, as for a task
+      }
       PrivateData data = records(job, trainer);
       check =
           new SiteCheck(

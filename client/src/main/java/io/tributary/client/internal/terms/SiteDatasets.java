@@ -4,13 +4,17 @@ import io.tributary.client.SiteBudget;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.data.DataSource;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +47,83 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
   }
 
   public static SiteDatasets of(SiteConfig site) {
-    return new SiteDatasets(
-        site.policy(), Map.of(DEFAULT, new Entry(site.policy(), site.data(), null)));
+    Map<String, Entry> all = new TreeMap<>();
+    if (site.data() != null || !site.trainers().isEmpty() || site.datasets().isEmpty()) {
+      all.put(DEFAULT, new Entry(site.policy(), site.data(), null));
+    }
+    site.datasets()
+        .forEach(
+            (name, dataset) ->
+                all.put(
+                    name,
+                    new Entry(
+                        Objects.requireNonNullElse(dataset.policy(), site.policy()),
+                        dataset.data(),
+                        dataset.privacy())));
+    return new SiteDatasets(site.policy(), all);
+  }
+
+  /**
+   * The site as a job on one data set finds it: {@code data}, {@code policy} and {@code trainers}
+   * are those of that data set.
+   *
+   * @throws UserErrorException if there is none of that name; its words are for the site's own eyes
+   */
+  public static SiteConfig view(SiteConfig site, String name) {
+    Entry entry = of(site).byName.get(name);
+    if (entry == null) {
+      throw UserErrorException.refused(
+          "%s: its file has %s"
+              .formatted(
+                  lackOf(name),
+                  site.datasets().isEmpty()
+                      ? "no datasets"
+                      : "the datasets " + String.join(", ", site.datasets().keySet())));
+    }
+    SiteConfig.Dataset dataset = site.datasets().get(name);
+    if (dataset == null) {
+      return site;
+    }
+    Map<String, Object> keys = Kinds.parameters(site);
+    keys.put("data", dataset.data());
+    keys.put("policy", entry.policy());
+    keys.put("trainers", dataset.trainers());
+    return created(keys, dataset.data());
+  }
+
+  /** The site without its other data sets, so that they are not read, and may be broken. */
+  public static SiteConfig only(SiteConfig site, String name) {
+    SiteConfig view = view(site, name);
+    Map<String, Object> keys = Kinds.parameters(view);
+    SiteConfig.Dataset dataset = site.datasets().get(name);
+    keys.put("datasets", dataset == null ? Map.of() : Map.of(name, dataset));
+    if (dataset != null) {
+      keys.keySet().removeAll(Set.of("data", "trainers"));
+    }
+    return created(keys, view.data());
+  }
+
+  private static SiteConfig created(Map<String, Object> keys, @Nullable DataSource data) {
+    if (data == null) {
+      keys.remove("engine"); // trainers bring their own
+    }
+    return Kinds.create(SiteConfig.class, keys);
+  }
+
+  /** Where a data set stands in the site's file. */
+  public static String keyOf(String name) {
+    return name.equals(DEFAULT) ? "data" : "datasets." + name;
+  }
+
+  public boolean hasNamed() {
+    return !byName.keySet().equals(Set.of(DEFAULT));
+  }
+
+  /** Those whose names and columns the coordinator may know. */
+  public Map<String, Entry> listed() {
+    Map<String, Entry> listed = new TreeMap<>(byName);
+    listed.values().removeIf(entry -> !Boolean.TRUE.equals(entry.policy().listNames()));
+    return listed;
   }
 
   public static String nameIn(JobSpec job) {
@@ -85,10 +164,18 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
     if (entryFor(job).isPresent()) {
       return Optional.empty();
     }
-    String lack =
-        job.dataset() == null
-            ? "this site has no default data set, so the job must state its dataset"
-            : "this site has no data set named " + job.dataset();
-    return Optional.of(lack + ": ask the site for the name");
+    String names =
+        listed().keySet().stream()
+            .filter(name -> !name.equals(DEFAULT))
+            .collect(Collectors.joining(", "));
+    return Optional.of(
+        lackOf(nameIn(job))
+            + (names.isEmpty() ? ": ask the site which it has" : ": it lists " + names));
+  }
+
+  public static String lackOf(String name) {
+    return name.equals(DEFAULT)
+        ? "this site has no default data set, so one must be named"
+        : "this site has no data set named " + name;
   }
 }

@@ -1,0 +1,138 @@
+package io.tributary.client.internal.home;
+
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataReader;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Pictures;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableReading;
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.cells.Words;
+import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.random.CounterRandom;
+import io.tributary.common.store.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The smallest hashes of a data set's rows, a bottom-k sketch. Two of them tell whether two data
+ * sets are the same rows under two names.
+ *
+ * @param dataset its name
+ * @param reading digest of what was hashed of each row; samples compare only if it is equal
+ * @param hashes ascending
+ */
+@NullMarked
+public record RowSample(String dataset, String reading, List<Integer> hashes) {
+  private static final int SIZE = 256;
+  private static final int MIN_COMPARED = 10;
+
+  /** Rows of a few coarse columns are equal by chance, too. */
+  private static final double MAX_SHARED = 0.25;
+
+  /** Reads the rows of a job. Null if only its trainer knows them, or they cannot be read now. */
+  public static @Nullable RowSample read(DataSource source, JobSpec job) {
+    if (job.model().external() != null) {
+      return null;
+    }
+    try {
+      if (job.modelConfig() instanceof TableConfig model) {
+        return model.image() != null
+            ? of(job, "images " + model.image(), images(source))
+            : of(
+                job,
+                model.features().stream()
+                    .map(feature -> Words.nameKey(feature.name()))
+                    .sorted()
+                    .toList()
+                    .toString(),
+                rows(source, model));
+      }
+      TextDataset texts = DataReader.read(source, DataLimits.standard()).sound();
+      return of(
+          job,
+          "texts",
+          IntStream.range(0, texts.textCount())
+              .mapToLong(text -> CounterRandom.streamOf(texts.annotated(text).text())));
+    } catch (UserErrorException e) {
+      return null;
+    }
+  }
+
+  private static RowSample of(JobSpec job, String reading, LongStream rows) {
+    TreeSet<Integer> smallest = new TreeSet<>();
+    rows.forEach(
+        row -> {
+          smallest.add(Long.hashCode(CounterRandom.deriveSeed(row)));
+          if (smallest.size() > SIZE) {
+            smallest.pollLast();
+          }
+        });
+    return new RowSample(
+        SiteDatasets.nameIn(job),
+        Sha256.hex(reading.getBytes(StandardCharsets.UTF_8)),
+        List.copyOf(smallest));
+  }
+
+  private static LongStream images(DataSource source) {
+    LongStream.Builder hashes = LongStream.builder();
+    Pictures.read(
+        source,
+        DataLimits.standard(),
+        (file, place, label, picture) -> hashes.add(Arrays.hashCode(picture.bytes())));
+    return hashes.build();
+  }
+
+  /**
+   * A row's hash depends neither on the job's scaling nor on its order of columns and categories.
+   */
+  private static LongStream rows(DataSource source, TableConfig model) {
+    Table table = Table.read(source, DataLimits.standard());
+    TableReading reading = new TableReading(table, IntStream.range(0, table.rows()), model);
+    float[] cells = new float[model.features().size() + 1];
+    return IntStream.of(reading.usable())
+        .mapToLong(
+            row -> {
+              reading.read(row, cells);
+              return IntStream.range(0, model.features().size())
+                  .mapToLong(column -> hash(model.features().get(column), cells[column]))
+                  .sum();
+            });
+  }
+
+  private static long hash(Feature feature, float cell) {
+    boolean named = feature.categorical() && cell >= 0 && cell < feature.values().size();
+    return CounterRandom.deriveSeed(
+        named
+            ? CounterRandom.streamOf(Words.valueKey(feature.values().get((int) cell)))
+            : Float.floatToIntBits(cell));
+  }
+
+  /** Whether these are shown to be other rows, of another data set. */
+  boolean isApartFrom(RowSample other) {
+    int bound = Math.min(completeUpTo(), other.completeUpTo());
+    long compared = Math.min(countUpTo(bound), other.countUpTo(bound));
+    return !dataset.equals(other.dataset)
+        && reading.equals(other.reading)
+        && compared >= MIN_COMPARED
+        && hashes.stream().filter(other.hashes::contains).count() <= MAX_SHARED * compared;
+  }
+
+  private int completeUpTo() {
+    return hashes.size() < SIZE ? Integer.MAX_VALUE : hashes.get(SIZE - 1);
+  }
+
+  private long countUpTo(int bound) {
+    return hashes.stream().filter(hash -> hash <= bound).count();
+  }
+}

@@ -1,0 +1,55 @@
+package io.tributary.client.internal.privacy;
+
+import io.tributary.client.SiteBudget;
+import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
+import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.common.job.JobSpec;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which budget pays for what. Persons may be in several data sets, so the site's covers all that
+ * have none of their own.
+ *
+ * @param site null for no bound
+ */
+@NullMarked
+public record Budgets(@Nullable SiteBudget site, SiteDatasets datasets) {
+  public static Budgets of(SiteConfig site) {
+    return new Budgets(site.privacy(), SiteDatasets.of(site));
+  }
+
+  public static Budgets single(@Nullable SiteBudget budget) {
+    return new Budgets(budget, SiteDatasets.single(SitePolicy.DEFAULT));
+  }
+
+  private Optional<SiteBudget> own(String dataset) {
+    return Optional.ofNullable(datasets.byName().get(dataset)).map(SiteDatasets.Entry::ownBudget);
+  }
+
+  public @Nullable SiteBudget covering(String dataset) {
+    return own(dataset).orElse(site);
+  }
+
+  public @Nullable SiteBudget covering(JobSpec job) {
+    return covering(SiteDatasets.nameIn(job));
+  }
+
+  public boolean boundsAnything() {
+    return site != null
+        || datasets.byName().keySet().stream().anyMatch(name -> own(name).isPresent());
+  }
+
+  /**
+   * Whether a run counts against the budget of a data set. One whose data set is unknown counts
+   * against all, so that renaming frees nothing.
+   */
+  boolean counts(@Nullable String spentOn, String dataset) {
+    return spentOn == null
+        || !datasets.byName().containsKey(spentOn)
+        || spentOn.equals(dataset)
+        || (own(spentOn).isEmpty() && own(dataset).isEmpty());
+  }
+}
