@@ -42,6 +42,9 @@ public record Caller(
   /** The same for a job with {@code model.tuning.tokens}. */
   public static final String TRAINED_TOKENS = "trained-tokens/1";
 
+  /** The same for a base model whose head pools directly, or starts at a prior. */
+  public static final String HEADS = "heads/1";
+
   /** The same for SCAFFOLD, FedDyn or Ditto with {@code model.external}. */
   public static final String CORRECTIONS = "external-corrections/1";
 
@@ -92,6 +95,7 @@ public record Caller(
           TEXT_TASKS,
           PEFT,
           QUANTIZED_BASES,
+          HEADS,
           TRAINED_TOKENS,
           TRAINER_SETTINGS,
           TASK_JOBS,
@@ -126,6 +130,7 @@ public record Caller(
           TEXT_TASKS,
           PEFT,
           QUANTIZED_BASES,
+          HEADS,
           TRAINED_TOKENS,
           TRAINER_SETTINGS,
           TASK_JOBS,

@@ -53,7 +53,8 @@ public final class PooledExports {
     HeadRules.Pooling pooling = mean ? HeadRules.Pooling.MEAN : HeadRules.Pooling.FIRST;
     PoolingLayer.Names names = PoolingLayer.Names.of(config.text("model_type")).orElseThrow();
     try (TensorFile file = files.tensors()) {
-      List<ExportTensor> stored = tensors(file);
+      List<ExportTensor> stored =
+          tensors(file).stream().map(each -> each.named(names.inClass(each.name()))).toList();
       for (WeightType type : WeightType.values()) {
         PoolingLayer layer = new PoolingLayer(names, pooling, type, sizes, layers);
         if (layer.fixed().stream()

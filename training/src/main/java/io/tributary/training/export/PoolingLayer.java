@@ -60,6 +60,13 @@ final class PoolingLayer {
           });
     }
 
+    /** A base without a head lacks the first part of each name, also once an adapter is merged. */
+    String inClass(String tensor) {
+      return tensor.matches("(embeddings|encoder|transformer|pooler)\\..*")
+          ? stack.substring(0, stack.indexOf('.') + 1) + tensor
+          : tensor;
+    }
+
     private Block block() {
       return switch (this) {
         case BERT, ROBERTA ->

@@ -11,6 +11,7 @@ import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.training.export.PooledExports;
+import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
@@ -112,14 +113,18 @@ final class HeadPooling {
       return imported;
     }
     try (ScratchDirectory scratch = ScratchDirectory.create("base").unforced()) {
-      return PooledExports.restore(files, imported.model(), scratch.path())
-          ? TorchImport.of(
-              scratch.path(),
-              base.name(),
-              base.revision(),
-              imported.classes(),
-              imported.model().head().kind())
-          : imported;
+      if (!PooledExports.restore(files, imported.model(), scratch.path())) {
+        return imported;
+      }
+      if (AdapterMerge.made(base)) {
+        AdapterMerge.markAsMade(scratch.path());
+      }
+      return TorchImport.of(
+          scratch.path(),
+          base.name(),
+          base.revision(),
+          imported.classes(),
+          imported.model().head().kind());
     } catch (IOException e) {
       throw UserErrorException.failed(
           "%s cannot be made a base model (%s): make room in the temporary directory"

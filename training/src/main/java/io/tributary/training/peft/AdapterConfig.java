@@ -72,7 +72,9 @@ public final class AdapterConfig {
                   value.isNull()
                       || (value.isBoolean() && !value.asBoolean())
                       || (value.isContainerNode() && value.isEmpty());
-              if (!off && !KNOWN.contains(key)) {
+              if (!off
+                  && !KNOWN.contains(key)
+                  && !(key.equals("layer_replication") && bringsItsBlock(directory))) {
                 throw config.refused(key, "such an adapter is not merged here: " + ADVICE);
               }
             });
@@ -96,6 +98,11 @@ public final class AdapterConfig {
     if (base().isBlank()) {
       throw refusedBase("an adapter needs its base: state it there");
     }
+  }
+
+  /** Our own adapters replicate only the block that pools, and hold all its tensors. */
+  private static boolean bringsItsBlock(Path directory) {
+    return Files.exists(directory.resolve(AdapterMerge.OWN_CONFIG));
   }
 
   /** Whether a directory holds an adapter, and no whole model beside it. */

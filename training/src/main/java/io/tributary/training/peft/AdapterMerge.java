@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -90,16 +91,29 @@ public final class AdapterMerge {
           new BufferedOutputStream(Files.newOutputStream(out.resolve(WEIGHTS)), 1 << 18)) {
         LazyTensor.write(tensors, file);
       }
-      ObjectNode index = Json.MAPPER.createObjectNode();
-      ObjectNode places = index.putObject("weight_map");
-      tensors.keySet().forEach(name -> places.put(name, WEIGHTS));
-      Files.writeString(out.resolve("model.safetensors.index.json"), index.toString());
+      writeIndex(tensors.keySet(), out);
     }
     for (Map.Entry<String, byte[]> file : smallFiles(adapter, base).entrySet()) {
       Files.createDirectories(out.resolve(file.getKey()).getParent());
       Files.write(out.resolve(file.getKey()), file.getValue());
     }
     Files.writeString(out.resolve(SourceFiles.CONFIG), config.toString());
+  }
+
+  /** Lets a rewritten copy of a merged model still tell that it was {@link #made} here. */
+  public static void markAsMade(Path directory) throws IOException {
+    try (TensorFile file =
+        SafetensorsFile.open(
+            Files.move(directory.resolve("model.safetensors"), directory.resolve(WEIGHTS)))) {
+      writeIndex(file.tensors().keySet(), directory);
+    }
+  }
+
+  private static void writeIndex(Set<String> tensors, Path directory) throws IOException {
+    ObjectNode index = Json.MAPPER.createObjectNode();
+    ObjectNode places = index.putObject("weight_map");
+    tensors.stream().sorted().forEach(name -> places.put(name, WEIGHTS));
+    Files.writeString(directory.resolve("model.safetensors.index.json"), index.toString());
   }
 
   /** The adapter's tokenizer and chat template take the place of the base's. */

@@ -87,6 +87,8 @@ class FineTuningEngineTest {
         model("gpt2", "{kind: bias-only}", ""),
         model("bert", "{kind: lora}", CLASSES),
         model("bert", "{kind: full}", CLASSES),
+        model("bert", "{kind: lora}, head: {pooling: mean}", CLASSES),
+        model("bert", "{kind: bias-only}, head: {pooling: first}", CLASSES),
         model("bert", "{kind: head-only}", CLASSES));
   }
 
@@ -339,6 +341,7 @@ class FineTuningEngineTest {
             model("llama", "{kind: lora}", ""),
             model("llama", "{kind: lora, targets: [head]}", ""),
             model("gpt2", "{kind: lora, freeze-a: true}", CLASSES),
+            model("bert", "{kind: lora}, head: {pooling: mean}", CLASSES),
             model("bert", "{kind: lora}", CLASSES))) {
       float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
       try (FineTuningEngine engine = new FineTuningEngine(config)) {

@@ -91,11 +91,17 @@ class TorchEngineTest {
     }
   }
 
+  /** A task such as "class by mean" states the pooling too. */
   private static TransformerConfig model(Object from, String tuning, String task) {
+    String[] words = task.split(" by ", -1);
     return (TransformerConfig)
         JobFiles.fromYaml(
-                "{name: a, rounds: 1, model: {from: '%s', context-length: 48, tuning: {%s}}%s}"
-                    .formatted(from, tuning, TASKS.get(task)),
+                "{name: a, rounds: 1, model: {from: '%s', context-length: 48, tuning: {%s}, head: {%s}}%s}"
+                    .formatted(
+                        from,
+                        tuning,
+                        words.length > 1 ? "pooling: " + words[1] : "",
+                        TASKS.get(words[0])),
                 directory,
                 "the job")
             .modelConfig();
@@ -135,7 +141,10 @@ class TorchEngineTest {
     "bert, kind: head-only, tags",
     "distilbert, freeze-a: true, class",
     "roberta, kind: full, number",
-    "xlm-roberta, kind: lora, class"
+    "xlm-roberta, kind: lora, class",
+    "bert, kind: lora, class by mean",
+    "roberta, kind: full, number by mean",
+    "distilbert, kind: lora, labels by first"
   })
   void aNativeFamilyHasTheLogitsAndGradientsOfDl4j(String family, String tuning, String task) {
     TransformerConfig config = model(family, tuning, task);
@@ -160,7 +169,13 @@ class TorchEngineTest {
     "modernbert, kind: head-only, labels",
     "mpnet, kind: lora, number",
     "mpnet, kind: bias-only, class",
-    "fnet, kind: lora, class"
+    "fnet, kind: lora, class",
+    "mpnet, kind: lora, number by mean",
+    "bert, freeze-a: true, class by mean",
+    "bert, freeze-a: true, class by first",
+    "roberta, freeze-a: true, labels by mean",
+    "distilbert, freeze-a: true, number by mean",
+    "distilbert, kind: full, class by first"
   })
   void anotherArchitectureIsExportedWithTheLossAndGradientThatItHasHere(
       String type, String tuning, String task, @TempDir Path out) throws IOException {
@@ -269,9 +284,11 @@ class TorchEngineTest {
     }
   }
 
-  @Test
-  void aTrainedHeadIsKeptUnlessTheJobHasOtherClasses(@TempDir Path out) throws IOException {
-    TransformerConfig config = model("mpnet", "kind: lora", "class");
+  @ParameterizedTest
+  @ValueSource(strings = {"class", "class by mean"})
+  void aTrainedHeadIsKeptUnlessTheJobHasOtherClasses(String task, @TempDir Path out)
+      throws IOException {
+    TransformerConfig config = model("mpnet", "kind: lora", task);
     float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
     export(config, ModelExport.Format.SAFETENSORS, weights, out);
     TransformerConfig again = model(out, "kind: lora", "text");

@@ -41,6 +41,7 @@ public record SiteVersion(List<String> capabilities) {
                     job.correctsExternally() ? Caller.CORRECTIONS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     needsPeft(job.model()) ? Caller.PEFT : null,
+                    needsHeads(job.model()) ? Caller.HEADS : null,
                     job.model().tuning() != null && job.model().tuning().quantization() != null
                         ? Caller.QUANTIZED_BASES
                         : null,
@@ -59,6 +60,7 @@ public record SiteVersion(List<String> capabilities) {
         what ->
             "its client lacks "
                 + what.replace(Caller.BASE_MODELS, "model.from")
+                    .replace(Caller.HEADS, "model.head.pooling and model.head.prior")
                     .replace(Caller.STUDIES, "the job keys dataset, sites, purpose and reference")
                 + ": this site must upgrade Tributary");
   }
@@ -76,6 +78,11 @@ public record SiteVersion(List<String> capabilities) {
                 .anyMatch(turn -> turn != null && turn.strip() != null)
         ? Caller.CHAT_2
         : Caller.CHAT;
+  }
+
+  private static boolean needsHeads(ModelSpec model) {
+    return model.base() != null
+        && (model.textConfig().head().poolsDirectly() || model.textConfig().head().prior() != null);
   }
 
   private static boolean needsPeft(ModelSpec model) {

@@ -7,10 +7,13 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.Caller;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
@@ -72,5 +75,28 @@ class SiteVersionTest {
     assertThat(older.objection(thinking).orElseThrow()).contains("chat/2");
     assertThat(new SiteVersion(Caller.CAPABILITIES).objection(JobSpec.fromJson(thinking.toJson())))
         .isEmpty();
+  }
+
+  @Test
+  void anEarlierSiteIsLeftOutOnlyForAHeadThatItCannotRead() {
+    SiteVersion older =
+        new SiteVersion(
+            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.HEADS)).toList());
+    TransformerConfig encoder =
+        ((TransformerConfig) job("").modelConfig())
+            .edit()
+            .stack(Stack.ENCODER)
+            .head(HeadRules.ofFamily(HeadRules.Kind.CLASSIFICATION, 2))
+            .build();
+    Map.of("", false, "pooling: mean", true, "prior: [0.9, 0.1]", true)
+        .forEach(
+            (head, leftOut) -> {
+              String yaml = "{name: a, rounds: 1, model: {from: a, head: {%s}}}".formatted(head);
+              JobSpec job =
+                  UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), "the job")
+                      .orElseThrow()
+                      .resolved(encoder, List.of("a", "b"), () -> 2);
+              assertThat(older.objection(job).isPresent()).as(head).isEqualTo(leftOut);
+            });
   }
 }

@@ -1,0 +1,106 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.ModelTensors;
+import io.tributary.common.store.Json;
+import io.tributary.common.tensor.Layout;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.TinyCheckpoints;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FineTuningDefaultsTest {
+  private static final String CLASSES = "data: {classes: [bad, good]}";
+  private static final String DP_SGD = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}";
+  private Workspace here;
+
+  @BeforeEach
+  void writeFiles(@TempDir Path directory) throws IOException {
+    here = new Workspace(directory);
+    TinyCheckpoints.write("bert", directory.resolve("m"));
+    here.write("m/1_Pooling/config.json", Json.of(Map.of("pooling_mode_mean_tokens", true)));
+    here.writeReviews("sites/film.csv", "film");
+    here.writeReviews("sites/meal.csv", "meal");
+  }
+
+  private JobSpec job(String head, String more) throws IOException {
+    return JobFiles.read(
+        here.write(
+            "job.yaml",
+            "{name: a, rounds: 1, model: {from: m, head: {%s}}, %s}".formatted(head, more)));
+  }
+
+  private String simulated(String out) throws IOException {
+    return here.json("simulate --job ~job.yaml --data ~sites --out ~" + out)
+        .get("modelDigest")
+        .asText();
+  }
+
+  @Test
+  void aSmallSitePassesOverItsDataOnceAndALargeOneTakesTheJobsSteps() throws IOException {
+    JobSpec job = job("", CLASSES + ", local: {batch-size: 25}");
+    assertThat(TunedDefaults.atSite(job, 1_000_000).steps()).isEqualTo(10);
+    String byDefault = simulated("default");
+    job("", CLASSES + ", local: {batch-size: 25, steps: 2}"); // about 36 of a site's 40 texts train
+    assertThat(simulated("stated")).isEqualTo(byDefault);
+  }
+
+  @Test
+  void statedStepsAndThoseOfDpSgdNeverFollowTheData() throws IOException {
+    for (String keys : List.of("local: {steps: 10}", DP_SGD)) {
+      JobSpec job = job("", CLASSES + ", " + keys);
+      assertThat(TunedDefaults.atSite(job, 3).steps()).isEqualTo(10);
+      assertThat(job.server()).isEqualTo(ServerRules.DEFAULT);
+    }
+  }
+
+  @Test
+  void momentumGoesWithSecureAggregationAndYieldsToEveryOtherAlgorithm() throws IOException {
+    assertThat(job("", CLASSES + ", privacy: {masked: true}").server())
+        .isEqualTo(TunedDefaults.SERVER);
+    for (String name : List.of("scaffold", "fednova", "feddyn", "ditto", "q-fedavg", "fedbuff")) {
+      assertThat(
+              job(
+                      "",
+                      CLASSES
+                          + ", local: {optimizer: sgd}, round: {over-selection: 2}, algorithm: {name: "
+                          + name
+                          + "}")
+                  .server())
+          .isEqualTo(ServerRules.DEFAULT);
+    }
+  }
+
+  @Test
+  void aNewTaggerExpectsNoEntityWithoutHavingSeenAnyData() throws IOException {
+    Layout layout = job("", "data: {classes: [B-PER, O, I-PER]}, " + DP_SGD).modelConfig().layout();
+    float[] first = InitialWeights.create(layout, 1);
+    int bias = (int) layout.tensor(ModelTensors.bias(ModelTensors.CLASSIFIER)).offset();
+    assertThat(IntStream.range(bias, bias + 3).mapToDouble(i -> Math.exp(first[i])).toArray())
+        .containsExactly(new double[] {0.05, 0.9, 0.05}, within(1e-6));
+    assertThat(job("prior: []", "data: {entities: [PER]}").model().head().prior()).isNull();
+  }
+
+  @Test
+  void aRunUnderTheEarlierDefaultsGoesOnFromItsShortFileButNotFromAChangedOne() throws IOException {
+    job("pooling: family", CLASSES + ", local: {steps: 10, batch-size: 16, learning-rate: 0.001}");
+    String digest = simulated("run");
+    job("", CLASSES);
+    assertThat(simulated("run")).isEqualTo(digest);
+    job("pooling: mean", CLASSES);
+    assertThat(here.run(3, "simulate --job ~job.yaml --data ~sites --out ~run"))
+        .contains("holds another simulation");
+  }
+}
