@@ -42,6 +42,8 @@ class PageAccessTest extends ExampleFederation {
       GET /v1/jobs/NAME/spec: auditor steward viewer
       GET /v1/jobs/NAME/yaml: auditor steward viewer
       GET /v1/status: auditor viewer
+      GET /v1/overview/N: auditor viewer
+      GET /v1/comparison/NAME: auditor viewer
       GET /v1/rounds: auditor viewer
       GET /v1/sites: auditor viewer
       GET /v1/jobs/NAME: auditor viewer
@@ -206,6 +208,18 @@ class PageAccessTest extends ExampleFederation {
     assertThat(tabs.get("steward").events().next())
         .contains("patients")
         .doesNotContain("<h2>Sites");
+    tabs.get("operator")
+        .ask(
+            201,
+            "POST /v1/jobs",
+            read("job.yaml").replace("name: patients", "name: theirs") + "sites: [east, south]");
+    assertThat(tabs.get("auditor").ask(200, "GET /v1/sheet?job=theirs").toString())
+        .contains("south");
+    for (String route : List.of("GET /v1/sheet?job=theirs", "GET /v1/jobs")) {
+      assertThat(tabs.get("steward").ask(200, route).toString())
+          .contains("theirs")
+          .doesNotContain("south");
+    }
   }
 
   @Test

@@ -149,7 +149,7 @@ public final class MaskedSum implements ModelAggregator.Aggregate {
       add(at, length, tile);
       if (round != null && !unmask(at, length, tile, key)) {
         throw new AggregationRefusedException(
-            "the masked sum is out of bounds: a site has sent wrong numbers, and masks hide which."
+            "the masked sum is out of bounds: a site has sent wrong numbers, and secure aggregation hides which."
                 + " Go on with `tributary job clone --from-head`");
       }
       tileAt = at;

@@ -92,13 +92,14 @@ function single(field, attributes, value) {
   if (field.optional) label.append(el('span', {class: 'hint'}, ' (optional)'));
   const input = inputOf(field, {...attributes, 'aria-required': String(!field.optional)});
   if (value !== undefined) input.value = value;
-  const wide = field.type === 'long-text' || field.offers === 'sites' || (field.value ?? '').length > 24;
+  const wide = field.type === 'long-text' || field.key === 'purpose' || field.offers === 'sites' || (field.value ?? '').length > 24;
   const element = el('div', {class: wide ? 'field wide' : 'field'}, label, input);
   const read = () => input.value;
   if (field.offers !== 'sites') return {element, read};
   const boxes = picker('Known sites', () => wordsOf(read()), (site, wanted) => {
     input.value = [...wordsOf(read()).filter(other => other !== site), ...wanted ? [site] : []].join(', ');
   });
+  input.setAttribute('placeholder', 'Or type their names, with commas');
   label.after(boxes.element);
   return {element, read, boxes};
 }

@@ -11,13 +11,11 @@ const place = $('#outputs');
 let asked = '';
 let shown = {job: '', downloads: '', trial: ''};
 
-addEventListener('visitor', () => {
-  asked = '';
-  clear('');
-});
+addEventListener('visitor', () => clear(''));
 
 /** @param {string} job */
 function clear(job) {
+  asked = '';
   shown = {job, downloads: '', trial: ''};
   place.replaceChildren(el('div', {hidden: true}), el('div', {hidden: true}));
 }

@@ -78,7 +78,7 @@ async function refreshView(view, signal) {
  */
 async function followSheet(job, signal) {
   const outputs = may('GET /v1/jobs/NAME/outputs') ? await import('./outputs.js') : null;
-  outputs?.refresh();
+  if (!$('#head').firstChild) outputs?.refresh(); // takes away those of the job before
   await listen(job, signal, fresh => {
     showConnection(fresh ? 'live' : 'busy', fresh ? 'good' : 'warn');
     outputs?.refresh();

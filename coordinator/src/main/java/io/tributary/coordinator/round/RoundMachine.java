@@ -384,7 +384,11 @@ public final class RoundMachine {
     Roster next = roster;
     String closing;
     if (durable >= plan.cohort()) {
-      closing = "the cohort of " + plan.cohort() + " updates was complete";
+      closing =
+          "the cohort of "
+              + plan.cohort()
+              + (plan.cohort() == 1 ? " update" : " updates")
+              + " was complete";
     } else if (overdue) {
       closing = "the deadline of " + plan.deadlineMillis() + " ms passed";
       next = overdue(roster, tasks, effects);

@@ -4,8 +4,8 @@
   about: Teach a pretrained model to label texts, or to find entities in them.
   fields:
     - &name {key: name, label: Job name, type: text, hint: 'Such as heart-study.'}
-    - &purpose {key: purpose, label: Purpose, type: text, optional: true, hint: The sites’ stewards read it first.}
     - &reference {key: reference, label: Reference, type: text, optional: true, hint: Such as an ethics vote.}
+    - &purpose {key: purpose, label: Purpose, type: text, optional: true, hint: The sites’ stewards read it first.}
     - &sites {key: sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
     - &dataset {key: dataset, label: Data set, type: text, offers: datasets, optional: true, hint: 'If empty, each site’s default data set.'}
     - &cohort {key: round.cohort, label: Number of sites, type: number, value: 2, hint: The job waits until so many can take part.}
@@ -54,8 +54,8 @@
   about: Teach a language model from the sites’ conversations or texts.
   fields:
     - *name
-    - *purpose
     - *reference
+    - *purpose
     - *sites
     - *dataset
     - *cohort
@@ -79,8 +79,8 @@
   about: Odds ratios, coefficients or rate ratios, as from the pooled rows.
   fields:
     - *name
-    - *purpose
     - *reference
+    - *purpose
     - &members {key: analysis.sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
     - *dataset
     - *cohort
@@ -105,8 +105,8 @@
   about: Hazard ratios by Cox regression, or Kaplan–Meier curves.
   fields:
     - *name
-    - *purpose
     - *reference
+    - *purpose
     - *members
     - *dataset
     - *cohort
@@ -143,8 +143,8 @@
   about: Train a model that predicts one column from the others.
   fields:
     - *name
-    - *purpose
     - *reference
+    - *purpose
     - *sites
     - *dataset
     - *cohort
@@ -174,8 +174,8 @@
   about: Describe the study population by means, quartiles and counts.
   fields:
     - *name
-    - *purpose
     - *reference
+    - *purpose
     - *members
     - *dataset
     - *cohort

@@ -39,7 +39,7 @@ public final class AnalysisPolicy {
           "these sums may be of single rows: state privacy.masked: true, or let the site set policy.unmasked-histograms: true";
     } else if (rules.showsSites() && policy.leastSum() != null) {
       why =
-          "site-effects and by-site show this site's own sums despite masks, which its policy.least-sum forbids";
+          "site-effects and by-site show this site's own sums despite secure aggregation, which its policy.least-sum forbids";
     } else if ((rules.poolsCells() || analysis.shapedByLeastCell())
         && rules.cellBound() < policy.leastCell()) {
       why =

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 public final class PolicyChecks {
 
   public static final String NO_STATISTICS =
-      "statistics have no noise and no masks, and epsilon does not cover them: this site gives them only with policy.statistics: true";
+      "statistics have no noise and no secure aggregation, and epsilon does not cover them: this site gives them only with policy.statistics: true";
 
   public static final String LOSS = "held-out-loss";
 

@@ -293,10 +293,12 @@ public final class ClientTraining {
     LocalEvaluation evaluation = trainer.evaluate(task, control);
     if (!Double.isFinite(evaluation.lossTotal()) || evaluation.lossTotal() < 0) {
       throw new TaskRefusedException(
-          "the held-out loss is " + evaluation.lossTotal() + ": the model gives no probabilities");
+          "the validation loss is "
+              + evaluation.lossTotal()
+              + ": the model gives no probabilities");
     }
     if (evaluation.exampleCount() < 1) {
-      throw new TaskRefusedException("this site has no held-out text to evaluate a model on");
+      throw new TaskRefusedException("this site has no validation data to evaluate a model on");
     }
     return PolicyChecks.lets(datasets.policyFor(job), PolicyChecks.SCORES)
         ? evaluation

@@ -7,6 +7,7 @@ import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.PageServer.Answer;
@@ -245,8 +246,13 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
                             Sheet.Cell.of(job.job(), Sheet.Look.JOB), job.state(), job.progress()))
                 .toList()));
     if (all.stream().anyMatch(job -> job.job().equals(wanted))) {
+      JobSpec job = PageServer.soon(jobs.spec(wanted));
       sections.add(
-          new Sheet.Text("Job " + wanted, ConfigReader.toYaml(PageServer.soon(jobs.spec(wanted)))));
+          1,
+          excludes(job, site)
+              ? new Sheet.Prose(
+                  "Job " + wanted, Sheet.Look.PLAIN, List.of("This job is for other sites."))
+              : new Sheet.Text("Job " + wanted, ConfigReader.toYaml(job)));
     }
     return new Sheet(sections);
   }
@@ -260,6 +266,14 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
     List<Route> routes = new HousekeepingApi(served, books, awaited, releaseExports).routes();
     api.addAll(routes);
     pageRoutes.addAll(routes);
+  }
+
+  /**
+   * The text of such a job names other sites and their columns, so this site's steward may not read
+   * it.
+   */
+  static boolean excludes(JobSpec job, String site) {
+    return job.sites() != null && !job.sites().contains(site);
   }
 
   /** Adds routes of the page alone, before it starts. */

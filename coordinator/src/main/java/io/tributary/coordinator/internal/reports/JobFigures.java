@@ -154,9 +154,7 @@ public final class JobFigures {
         "data set",
         job.dataset(),
         "owner",
-        view.submittedBy(),
-        "submitted",
-        view.submittedAt());
+        view.submittedBy());
   }
 
   /** How many sites a round takes, and what protects their updates. */

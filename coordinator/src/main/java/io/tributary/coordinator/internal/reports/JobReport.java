@@ -54,7 +54,7 @@ public final class JobReport {
     this.signed = new VerifiedLog(ledger, row, root);
     this.published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
     this.history = JobViews.records(ledger, row);
-    this.view = new JobViews(ledger, home, each -> JobViews.label(each.state())).of(row);
+    this.view = new JobViews(ledger, home, each -> JobViews.label(each.shownState())).of(row);
   }
 
   public List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
@@ -83,7 +83,7 @@ public final class JobReport {
     sections.add(
         new Sheet.Head(
             row.name(),
-            figures.state(JobViews.label(row.state()), published, row.reason()),
+            figures.state(JobViews.label(row.shownState()), published, row.reason()),
             List.of(),
             figures.study(view)));
     JobWaits.absent(view).ifPresent(sections::add);
@@ -127,7 +127,7 @@ public final class JobReport {
 
   private Sheet sheet(Map<String, Cell> about) {
     JobSpec job = row.spec();
-    String state = JobViews.label(row.state());
+    String state = JobViews.label(row.shownState());
     Section log = verifiedLog();
     JobCharts charts = new JobCharts(job);
     List<Section> sections = new ArrayList<>(charts.draw(history));

@@ -1,6 +1,5 @@
 package io.tributary.coordinator.internal.reports;
 
-import io.tributary.common.config.OneLine;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobViews;
@@ -14,10 +13,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** Says why a job does not advance, and which sites it has gone without. */
 final class JobWaits {
+  private static final int MAX_NAMES = 100;
   private static final Set<String> ENDED = JobViews.labels(JobState.ENDED);
+
+  /** A reason lists sites as in "north, south: away". */
+  private static final Pattern NAMED = Pattern.compile("([\\w.-]+)[,:] ");
 
   private JobWaits() {}
 
@@ -54,7 +58,8 @@ final class JobWaits {
 
   /** The sites that a job goes or went without, each with its reason. */
   static Optional<Sheet.Section> absent(JobView view) {
-    List<String> missing = missing(view, "");
+    List<String> missing =
+        missing(view, lacksSites(view) ? Objects.toString(view.reason(), "") : "");
     String title =
         ENDED.contains(view.state()) && !lacksSites(view)
             ? "Sites that took no part"
@@ -71,7 +76,7 @@ final class JobWaits {
         ? List.of()
         : List.of(
             "The coordinator is busy with "
-                + OneLine.of(String.join(", ", running))
+                + names(running)
                 + ". The queue moves on when a job ends, is paused, or waits for sites.");
   }
 
@@ -104,17 +109,23 @@ final class JobWaits {
     if (view.missingSites() == null) {
       return List.of();
     }
-    List<String> words = List.of(said.split("[^\\w.-]+", -1));
+    List<String> named = NAMED.matcher(said).results().map(site -> site.group(1)).toList();
     Map<String, List<String>> byReason = new LinkedHashMap<>();
     new TreeMap<>(view.missingSites())
         .forEach(
             (site, reason) -> {
-              if (!words.contains(site) || !said.contains(reason)) {
+              if (!named.contains(site)) {
                 byReason.computeIfAbsent(reason, any -> new ArrayList<>()).add(site);
               }
             });
     return byReason.entrySet().stream()
-        .map(group -> String.join(", ", group.getValue()) + ": " + group.getKey())
+        .map(group -> names(group.getValue()) + ": " + group.getKey())
         .toList();
+  }
+
+  private static String names(List<String> all) {
+    return all.size() <= MAX_NAMES
+        ? String.join(", ", all)
+        : names(all.subList(0, MAX_NAMES)) + " and " + (all.size() - MAX_NAMES) + " more";
   }
 }

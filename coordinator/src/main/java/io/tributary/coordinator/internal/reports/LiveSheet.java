@@ -65,7 +65,7 @@ public final class LiveSheet {
             LiveTables.sites(List.of(), words, Map.of(), Look.PLAIN, "idle")));
   }
 
-  /** What a link shows whose job is misspelt or deleted. */
+  /** What a link shows whose job is not known here. */
   public static Sheet unknown(String name) {
     return new Sheet(
         List.of(
@@ -123,6 +123,7 @@ public final class LiveSheet {
               job.analysis() == null ? timeLeft(view, status) : null));
     }
     facts.putAll(figures.study(view));
+    facts.put("submitted", Cell.of(view.submittedAt()));
     return new Sheet.Head(
         job.name(),
         figures.state(
