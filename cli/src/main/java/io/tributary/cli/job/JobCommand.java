@@ -291,7 +291,8 @@ final class JobCommand extends Noun {
   /** {@code job resume}. */
   @Command(
       name = "resume",
-      description = "Let a paused job go on where it stood.",
+      description =
+          "Let a job go on that is paused, or has failed for lack of sites. Sites that declined are asked again.",
       footer = {"", "Example:", "  tributary job resume first-job --config coordinator.yaml"})
   static final class Resume extends OneJob {
     @Mixin private WaitOptions waiting;

@@ -25,6 +25,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.EvaluationPlan;
 import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.Recovered;
@@ -51,7 +52,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -309,15 +309,15 @@ public final class JobRunner {
 
   /** Who is absent, and why, for people. */
   public Optional<String> absence() {
-    return absent.isEmpty() || done.isDone()
+    return absent.isEmpty() || isHalted() || state.equals("starting")
         ? Optional.empty()
         : Optional.of(OneLine.of("goes on without " + absentSites()));
   }
 
   private String absentSites() {
-    return absent.entrySet().stream()
-        .map(site -> site.getKey() + ": " + site.getValue())
-        .collect(Collectors.joining("; "));
+    SortedMap<String, String> reasons = new TreeMap<>();
+    absent.forEach((site, why) -> reasons.put(site.value(), why));
+    return Attendance.listed(reasons);
   }
 
   /** A site connected, whichever job it works for: openings are no tasks. */

@@ -47,7 +47,7 @@ final class Studies {
             1,
             new Fault.Trigger.AfterMillis(random.nextLong(30_000)),
             random.nextBoolean() ? FakeProcess.Death.KILLED : FakeProcess.Death.POWER_LOST,
-            Survival.values()[random.nextInt(Survival.values().length)],
+            List.of(Survival.values()).get(random.nextInt(Survival.values().length)),
             ABSENCE_MILLIS));
     List<String> members = drawn.job().masksUpdates() ? drawn.job().privacy().members() : null;
     if (drawn.sites() > Math.max(rules.quorum(), members == null ? 0 : members.size())) {

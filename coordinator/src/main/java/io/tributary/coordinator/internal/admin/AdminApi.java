@@ -257,9 +257,14 @@ final class AdminApi {
     return ConfigReader.readYamlText(text, JobSpec.class, "the submitted job");
   }
 
+  /** The admin token names nobody, and a steward would not know what it is. */
+  private static String submitter(Visitor asker) {
+    return asker.who().equals("admin token") ? "the coordinator's operator" : asker.who();
+  }
+
   private Answer submit(Visitor asker, JobSpec job) {
     return done(
-            jobs.submit(job, asker.who())
+            jobs.submit(job, submitter(asker))
                 .whenComplete((view, refusal) -> awaited.submitted(job))
                 .thenApply(
                     view -> {

@@ -166,6 +166,9 @@ final class ActiveJobs {
 
     /** Why it does not advance, if it waits for sites or for its slot. */
     Optional<String> cause() {
+      if (starting) {
+        return Optional.of("asks its sites");
+      }
       return wait.cause()
           .or(
               () ->
@@ -596,7 +599,7 @@ final class ActiveJobs {
           site,
           declines ? "declined: " : "",
           answer.reason());
-      if (answer.kind() != AnswerRow.Kind.RESTING) {
+      if (answer.kind() != AnswerRow.Kind.RESTING && job.answers.mayCallOperator(site)) {
         audit
             .get()
             .event(

@@ -22,8 +22,10 @@ import java.util.stream.Stream;
  * answers. Confined to the owner's thread.
  */
 final class JobAnswers {
-  /** A site that keeps changing its mind stops costing writes and events after so many changes. */
+  /** A site that keeps changing its mind stops costing writes after so many changes. */
   private static final int MAX_CHANGES = 256;
+
+  private static final int MAX_EVENTS = 32;
 
   private final JobRow job;
   private final Ledger ledger;
@@ -31,6 +33,7 @@ final class JobAnswers {
   private final Set<SiteName> named = new HashSet<>();
   private final Map<SiteName, AnswerRow> answers = new HashMap<>();
   private final Map<SiteName, Integer> changes = new HashMap<>();
+  private final Map<SiteName, Integer> events = new HashMap<>();
   private final Set<SiteName> asked = new HashSet<>();
   private final Set<SiteName> failing = new HashSet<>();
 
@@ -99,6 +102,11 @@ final class JobAnswers {
     }
     ledger.keepAnswers(job.runId(), List.of(answer));
     return true;
+  }
+
+  /** Counts an event about a site, and returns whether the operator may still be called. */
+  boolean mayCallOperator(SiteName site) {
+    return events.merge(site, 1, Integer::sum) <= MAX_EVENTS;
   }
 
   /** A site's task has failed. That holds until it answers again, as after a restart. */

@@ -78,6 +78,9 @@ final class SiteWait {
 
   /** Works out anew where the job stands. Never called from within a job's step. */
   void look() {
+    if (failure != null) {
+      return;
+    }
     answers.recovered(runner.need()).forEach(runner::askAgain);
     attendance = answers.attendance(runner.need(), runner.isOpening());
     if (attendance.outlook() == Outlook.FAILS && lastAnswers.millisLeft().isEmpty()) {
@@ -148,8 +151,15 @@ final class SiteWait {
 
   private void fail(String after) {
     failure =
-        "%s%s: %s. Once that is mended, `tributary job resume %s` goes on"
-            .formatted(JobRow.STRANDED, after, attendance.failure(), job.name());
+        "%s%s: %s. Once the sites are ready, `tributary job resume %s` goes on; a corrected job needs a new name%s"
+            .formatted(
+                JobRow.STRANDED,
+                after,
+                attendance.failure(),
+                job.name(),
+                job.spec().protectsRecords()
+                    ? ". `tributary job stop` frees the privacy budget that this one has reserved"
+                    : "");
     close();
     runner.pause(JobRow.STRANDED); // sites hear this, and not each other's reasons
   }

@@ -1,0 +1,331 @@
+package io.tributary.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.tributary.certs.CertificateAuthority;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.receipts.Ed25519ReceiptSigner;
+import io.tributary.common.receipts.ReceiptSigner;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.wire.Caller;
+import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.WireConnection;
+import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Verdict;
+import io.tributary.coordinator.internal.scheduling.Membership;
+import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.job.Pace;
+import io.tributary.coordinator.ledger.MemoryLedger;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a serving coordinator does about absent and declining sites, in virtual time. */
+class LostSitesTest {
+  private static final long DAY_MILLIS = 86_400_000;
+  private static ReceiptSigner signer;
+
+  @TempDir Path home;
+  private final FakeTimer timer = new FakeTimer();
+  private final MemoryLedger ledger = new MemoryLedger();
+  private final Set<SiteName> enrolled = new HashSet<>();
+  private CoordinatorCore core;
+
+  /** It evaluates at once, and never finishes its training. */
+  private final class Site {
+    final List<TaskId> offers = new ArrayList<>();
+    final List<Envelope> heard = new ArrayList<>();
+    final WireListener listener;
+    final WireConnection connection;
+    String decline;
+
+    Site(String name, List<String> capabilities, String decline) {
+      this.decline = decline;
+      listener =
+          now(core.admit(new Caller(new SiteName(name), ByteString.EMPTY, "here", capabilities)));
+      connection =
+          (WireConnection)
+              Proxy.newProxyInstance(
+                  getClass().getClassLoader(),
+                  new Class<?>[] {WireConnection.class},
+                  (proxy, method, arguments) ->
+                      switch (method.getName()) {
+                        case "send" -> {
+                          hear((Envelope) arguments[0]);
+                          yield null;
+                        }
+                        case "isOpen" -> true;
+                        case "bytesReceived", "bytesSent" -> 0L;
+                        case "remoteAddress" -> new InetSocketAddress("127.0.0.1", 1);
+                        default ->
+                            method.isDefault()
+                                ? java.lang.reflect.InvocationHandler.invokeDefault(
+                                    proxy, method, arguments)
+                                : null;
+                      });
+      listener.opened(connection);
+      timer.advance(1);
+    }
+
+    private void hear(Envelope message) {
+      heard.add(message);
+      if (!message.getJobNews().getJobJson().isEmpty()) {
+        answer(message.getJobNews().getRunId());
+      } else if (message.hasTaskOffer()) {
+        TaskId task = TaskId.fromProto(message.getTaskOffer().getKey());
+        offers.add(task);
+        if (decline != null) {
+          listener.control(connection, ClientMessages.refused(task, decline));
+        } else if (task.kind() == TaskId.Kind.EVALUATE) {
+          listener.control(
+              connection, ClientMessages.report(task, 10, 10, List.of(), List.of(), List.of()));
+        }
+      }
+    }
+
+    void answer(String run) {
+      listener.control(
+          connection,
+          ClientMessages.consent(
+              run,
+              decline == null ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES,
+              Objects.toString(decline, "")));
+    }
+
+    long trainings() {
+      return offers.stream().filter(task -> task.kind() == TaskId.Kind.TRAIN).count();
+    }
+
+    void leave() {
+      listener.closed(connection, "gone");
+    }
+  }
+
+  @BeforeAll
+  static void makeSigner(@TempDir Path pki) {
+    CertificateAuthority.local(pki);
+    signer = new Ed25519ReceiptSigner(TlsMaterial.loadReceipts(pki, Clock.systemUTC()));
+  }
+
+  private void start(Membership.Mode mode, String... sites) {
+    Stream.of(sites).map(SiteName::new).forEach(enrolled::add);
+    Executor thread = task -> timer.after(0, task);
+    core =
+        new CoordinatorCore(
+            home,
+            ledger,
+            WireLimits.DEFAULT,
+            Pace.DEFAULT,
+            CoordinatorCore.Options.DEFAULT,
+            new CoordinatorCore.Ports(
+                thread,
+                timer,
+                thread,
+                Clock.systemUTC(),
+                signer,
+                moment -> {},
+                new Random(7),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
+    core.start(mode, () -> Set.copyOf(enrolled));
+  }
+
+  private void serve(String... sites) {
+    start(Membership.Mode.SERVING, sites);
+  }
+
+  private Site connect(String name) {
+    return new Site(name, Caller.KNOWN, null);
+  }
+
+  private <T> T now(CompletableFuture<T> answer) {
+    timer.advance(1);
+    assertThat(answer).isDone();
+    return answer.join();
+  }
+
+  private void submit(String name, String keys) {
+    now(
+        core.jobs()
+            .submit(
+                JobSpec.fromYaml(
+                    "{name: %s, rounds: 2, model: {preset: gpt-tiny, layers: 1, width: 8, heads: 1}, local: {learning-rate: 1, steps: 1}, %s}"
+                        .formatted(name, keys)),
+                "operator lead"));
+  }
+
+  private JobView view(String name) {
+    return now(core.jobs().show(name)).job();
+  }
+
+  @Test
+  void aJobWaitsForFortyDaysNamesTheSiteAndGoesOnByItself() {
+    serve("north");
+    Site north = connect("north");
+    submit("study", "round: {cohort: 1}");
+    for (int absence = 0; absence < 5; absence++) { // more than round.max-attempts
+      north.leave();
+      assertThat(view("study").reason()).isEqualTo("waits for north: not connected");
+      timer.advance(40 * DAY_MILLIS);
+      assertThat(view("study").state()).isEqualTo("running");
+      assertThat(now(core.jobs().status()).reason()).isEqualTo("waits for north: not connected");
+      north = connect("north");
+      assertThat(north.trainings()).isOne();
+      assertThat(view("study").reason()).isNull();
+    }
+  }
+
+  @Test
+  void moreThanEightWaitingJobsDoNotHoldTheQueue() {
+    serve("north", "south");
+    Site north = connect("north");
+    for (int i = 0; i < 12; i++) {
+      submit("both-" + i, "round: {cohort: 2}");
+    }
+    submit("alone", "sites: [north]");
+    timer.advance(30_000);
+    assertThat(north.offers).isNotEmpty().allMatch(task -> task.runId().startsWith("alone."));
+  }
+
+  @Test
+  void theQueueKeepsItsOrderWhenTheSitesComeBack() {
+    serve("north", "south");
+    Site north = connect("north");
+    submit("first", "round: {cohort: 2}");
+    submit("second", "round: {cohort: 2}");
+    timer.advance(60_000);
+    connect("south");
+    timer.advance(10_000);
+    assertThat(north.offers).isNotEmpty().allMatch(task -> task.runId().startsWith("first."));
+    assertThat(view("second").reason()).startsWith("waits for an older job");
+  }
+
+  @Test
+  void aProcessForOneJobGivesUpAfterTenMinutesAndItsNextStartGoesOn() {
+    start(Membership.Mode.ONE_JOB, "north", "south");
+    Site north = connect("north");
+    submit("study", "round: {cohort: 2}");
+    CompletableFuture<JobSummary> ended = core.jobs().ended("study");
+    CompletableFuture<Void> idle = core.idle();
+    timer.advance(599_000);
+    assertThat(ended).isNotDone();
+    timer.advance(1_000);
+    assertThat(now(ended).outcome()).isEqualTo("failed");
+    assertThat(now(ended).reason()).contains("south: not connected");
+    assertThat(idle).isDone();
+    assertThat(north.heard).anyMatch(message -> message.getFarewell().getMayResume());
+
+    start(Membership.Mode.ONE_JOB);
+    assertThat(view("study").state()).isEqualTo("failed");
+    now(core.jobs().submitOrGoOn(now(core.jobs().spec("study"))));
+    connect("north");
+    assertThat(connect("south").trainings()).isOne();
+  }
+
+  @Test
+  void aDeclinedJobFailsAtOnceWithEachReasonAndResumeAsksAgain() {
+    serve("north", "south");
+    Site north = new Site("north", Caller.KNOWN, "no such column");
+    Site south = new Site("south", Caller.KNOWN, "no such data set");
+    submit("study", "round: {cohort: 2}");
+    assertThat(view("study").state()).isEqualTo("failed");
+    assertThat(view("study").reason()).contains("north: no such column; south: no such data set");
+    assertThat(north.offers).isEmpty();
+    assertThat(north.heard.toString()).contains("operator lead").doesNotContain("no such data set");
+
+    north.decline = null;
+    south.decline = null;
+    now(core.jobs().resume("study"));
+    assertThat(south.trainings()).isOne();
+  }
+
+  @Test
+  void aDeclineOutlivesARestartUntilItsSiteChangesItsMind() {
+    serve("north", "south", "west");
+    connect("north");
+    var unused = new Site("south", Caller.KNOWN, "no such column");
+    submit("study", "round: {cohort: 2}");
+    core.suspend("restart");
+    timer.advance(1);
+    serve();
+    connect("north");
+    assertThat(view("study").reason()).isEqualTo("waits for west: not connected");
+    assertThat(view("study").missingSites()).containsEntry("south", "no such column");
+    assertThat(connect("south").trainings()).isOne();
+  }
+
+  @Test
+  void olderSitesDeclineOneRoundEachAndUseUpNoAttempt() {
+    serve("a", "b", "c", "d", "north");
+    List<Site> older =
+        Stream.of("a", "b", "c", "d")
+            .map(name -> new Site(name, Caller.CAPABILITIES, "texts only"))
+            .toList();
+    submit("study", "round: {cohort: 1, max-attempts: 1}");
+    timer.advance(10_000);
+    assertThat(older).allMatch(site -> site.trainings() == 1);
+    assertThat(view("study").reason()).isEqualTo("waits for north: not connected");
+    assertThat(new Site("north", Caller.CAPABILITIES, null).trainings()).isOne();
+  }
+
+  @Test
+  void aSiteThatWithdrawsInMidRoundIsReplacedWithoutAWait() {
+    serve("north", "south");
+    Site north = connect("north");
+    submit("study", "round: {cohort: 1, max-attempts: 1}");
+    Site south = connect("south");
+    north.decline = "its steward refuses";
+    north.answer(view("study").runId());
+    timer.advance(1_100);
+    assertThat(south.trainings()).isOne();
+  }
+
+  @Test
+  void aSiteThatIsNotNamedGetsNeitherTheJobNorATask() {
+    serve("north", "south");
+    Site south = connect("south");
+    submit("study", "sites: [north]");
+    assertThat(connect("north").trainings()).isOne();
+    assertThat(south.heard).noneMatch(message -> message.hasJobNews() || message.hasTaskOffer());
+  }
+
+  @Test
+  void aMistypedSiteEndsTheJobByName() {
+    serve("north", "south");
+    connect("north");
+    submit("study", "sites: [north, suoth]");
+    assertThat(view("study").state()).isEqualTo("failed");
+    assertThat(view("study").reason()).contains("suoth: no site of this name");
+  }
+
+  @Test
+  void aJobWithAQuorumWaitsOnlyTheGraceForASiteThatWasLostBefore() {
+    serve("north", "south");
+    Site north = connect("north");
+    connect("south").leave();
+    submit("study", "round: {cohort: 2, quorum: 1}");
+    assertThat(view("study").reason()).isEqualTo("waits for south: not connected");
+    timer.advance(31_000);
+    assertThat(north.trainings()).isOne();
+  }
+}
