@@ -7,9 +7,11 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.scoring.ScoredExample;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -61,6 +63,31 @@ public final class TextScorer {
           });
     }
     return evaluator.evaluation();
+  }
+
+  /** The positions of a language model's example at which its likeliest token is the target. */
+  public BitSet rightTokens(TokenBatch example) {
+    BitSet right = new BitSet();
+    if (model instanceof FineTuningEngine sliced) {
+      sliced.logitsAtTargets(
+          parameters,
+          example,
+          (logits, slot) -> right.set(slot, likeliest(logits, 0) == example.target(slot)));
+    } else {
+      float[] logits = model.logits(parameters, example);
+      for (int slot = 0; slot < config.contextLength(); slot++) {
+        right.set(slot, likeliest(logits, slot * config.vocabularySize()) == example.target(slot));
+      }
+    }
+    return right;
+  }
+
+  private int likeliest(float[] logits, int first) {
+    int best = first;
+    for (int i = first, end = first + config.vocabularySize(); i < end; i++) {
+      best = logits[i] > logits[best] ? i : best;
+    }
+    return best - first;
   }
 
   private void fill(RecordExamples texts, int text, Runnable filled) {

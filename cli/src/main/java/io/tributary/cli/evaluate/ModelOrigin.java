@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The job that made a model, where its home still tells it, and the weights that it started from.
  */
-final class ModelOrigin {
+public final class ModelOrigin {
   private final AskedModel model;
   private final ModelConfig config;
   private final Path home; // of a coordinator, if the model lies in one
@@ -36,7 +36,7 @@ final class ModelOrigin {
   private final @Nullable Path initial;
 
   /** The initial weights are those that the user names, if any. */
-  ModelOrigin(AskedModel model, @Nullable Path initialWeights) throws IOException {
+  public ModelOrigin(AskedModel model, @Nullable Path initialWeights) throws IOException {
     this.model = model;
     this.config = model.description().config();
     this.home = model.path().toAbsolutePath().resolve("../../..").normalize();
@@ -78,7 +78,7 @@ final class ModelOrigin {
   }
 
   /** Null if the job started from a model that is not at hand. */
-  float @Nullable [] firstWeights() throws IOException {
+  public float @Nullable [] firstWeights() throws IOException {
     return initial == null && initialDigest().isPresent()
         ? null
         : Baseline.firstWeights(config, job.map(JobSpec::seed).orElse(0L), initial);
@@ -98,7 +98,7 @@ final class ModelOrigin {
   }
 
   /** A job that reads texts as the model's own did. */
-  JobSpec textJob() {
+  public JobSpec textJob() {
     return job.orElseGet(
         () -> {
           Map<String, Object> keys = Kinds.parameters(config);

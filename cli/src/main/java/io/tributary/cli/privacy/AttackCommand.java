@@ -7,6 +7,7 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.simulate.SimulationRequest;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.TextCorpus;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -38,6 +39,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +78,7 @@ final class AttackCommand extends Verb {
   @Option(
       names = "--job",
       description =
-          "Attack the model of your own job, with --data, in place of --on. A job of texts is only poisoned.")
+          "Attack the model of your own job, with --data, in place of --on. A job with model.from gets membership inference; another job of texts is only poisoned.")
   private Path job;
 
   @Option(
@@ -84,6 +86,20 @@ final class AttackCommand extends Verb {
       description =
           "With --job: its table, images or texts. Without: a directory with heart/, mnist/ or spam/. What is missing there is fetched.")
   private Path data;
+
+  @Option(
+      names = "--text",
+      split = ",",
+      paramLabel = "COLUMN",
+      description = "With model.from: the columns of the texts. Default: text.")
+  private @Nullable List<String> text;
+
+  @Option(
+      names = "--label",
+      paramLabel = "COLUMN",
+      description =
+          "With model.from: the column of their labels. Default: that of the job, or label.")
+  private @Nullable String label;
 
   @Mixin private TableOptions tables;
 
@@ -117,8 +133,8 @@ final class AttackCommand extends Verb {
   @Option(
       names = "--trials",
       description =
-          "How many simulations of nine sites are averaged for each score. Default: ${DEFAULT-VALUE}.")
-  private int trials = 4;
+          "How many simulations of nine sites are averaged for each score. Default: 4, and 1 with model.from.")
+  private Integer trials;
 
   @Option(
       names = "--sites",
@@ -211,14 +227,21 @@ final class AttackCommand extends Verb {
       }
       attacks.removeIf(attack -> !wanted(attack.question().toString()));
       List<Corpus> corpora = corpora(scratch.path());
+      boolean pretrained = corpora.stream().anyMatch(Corpus.Texts.class::isInstance);
+      Usage.require(
+          pretrained || (text == null && label == null),
+          "--text and --label are for membership inference on a job with model.from: leave them out");
+      trials = Objects.requireNonNullElse(trials, pretrained ? 1 : 4);
       Path directory = keep == null ? scratch.path() : keep;
       leaks(corpora, directory.resolve("leaks"));
-      if (wanted(POISONING)) {
+      if (pretrained && only == null) {
+        out().println("Poisoning is left out, since it would fine-tune the model dozens of times.");
+      } else if (wanted(POISONING)) {
         poisoning(
             corpora.stream()
                 .filter(corpus -> corpus.name().equals("digits"))
                 .findAny()
-                .or(() -> corpora.stream().findFirst()),
+                .or(() -> corpora.stream().filter(corpus -> !pretrained).findFirst()),
             directory.resolve(POISONING));
       }
     } catch (IOException | RuntimeException e) {
@@ -279,7 +302,9 @@ final class AttackCommand extends Verb {
     Usage.require(
         AggregationRules.names().containsAll(rules),
         "--rules is " + rules + " but may only name " + AggregationRules.names());
-    Usage.requireRange("--trials", trials, 1, 1_000);
+    if (trials != null) {
+      Usage.requireRange("--trials", trials, 1, 1_000);
+    }
     Usage.requireRange("--sites", sites, 1, 1_000);
     Usage.requireRange("--attackers", attackers, 0, sites);
     Usage.require(Double.isFinite(factor), "--factor is " + factor + " but must be finite");
@@ -326,6 +351,13 @@ final class AttackCommand extends Verb {
         dataDigest =
             "-" + new SimulatedData.TableRows(table, null, null, null).digest().substring(0, 8);
         corpora.add(OwnJobs.rows(own.name(), own, table));
+      } else if (own.model().base() != null && !attacks.isEmpty()) {
+        Usage.require(data != null, "the job reads texts: name them by --data FILE");
+        corpora.add(
+            OwnJobs.texts(
+                own,
+                tables.texts(data, text, label),
+                warning -> err().println("warning: " + warning)));
       }
     }
 
@@ -403,6 +435,12 @@ final class AttackCommand extends Verb {
 
   private void poisoning(Optional<Corpus> corpus, Path directory)
       throws IOException, InterruptedException {
+    Usage.require(
+        ownJob == null
+            || ownJob.model().base() == null
+            || (ownJob.model().head().languageModel()
+                && (data == null || !new TextCorpus(tables.texts(data, text, label)).hasColumns())),
+        "a pretrained model is poisoned only on plain text: leave poisoning out of --only");
     PoisoningExperiment experiment = poisoningExperiment();
     Progress progress = shown("poisons job");
     PoisoningExperiment.Result result =

@@ -32,10 +32,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "privacy",
     description =
-        "Differential privacy: plan epsilon and noise, attack simulated jobs, audit the noise.")
+        "Differential privacy: plan epsilon and noise, attack simulated jobs, audit the noise, test what a model repeats.")
 public final class PrivacyCommand extends Noun {
   PrivacyCommand() {
-    super(Plan.class, AttackCommand.class, Audit.class);
+    super(Plan.class, AttackCommand.class, Audit.class, RecallCommand.class);
   }
 
   /** Steps with noise, as options. */

@@ -8,6 +8,7 @@ import io.tributary.training.TextScorer;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.chat.ChatExamples;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.scoring.ScoredExample;
@@ -144,6 +145,11 @@ public sealed interface ScoringSet {
                               .toList())
                   .toList());
       return running ? scored.inPassages(PASSAGES) : scored;
+    }
+
+    /** These records as a training set. */
+    public ExampleSource toTrainOn() {
+      return new TrainingSet.Chosen(model, texts, flat(records));
     }
 
     /** The sums that a site would report of these records. */

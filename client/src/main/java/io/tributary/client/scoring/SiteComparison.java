@@ -99,11 +99,13 @@ public final class SiteComparison {
     }
   }
 
-  private static byte[] secret(SiteConfig site) {
+  /** That by which the site draws a private job's validation set. */
+  public static byte[] secret(SiteConfig site) {
     return new SpendFile(site.homePath()).read(line -> {}, (run, plan) -> {}, lost -> {});
   }
 
-  private static SiteData read(SiteConfig site, FinishedJob finished, Consumer<String> warnings)
+  /** The job's data set as it is today, with a warning if it has changed. */
+  public static SiteData read(SiteConfig site, FinishedJob finished, Consumer<String> warnings)
       throws IOException {
     JobSpec job = finished.job();
     DataSource source =
@@ -116,7 +118,7 @@ public final class SiteComparison {
       if (Files.getLastModifiedTime(file).toInstant().isAfter(finished.began())) {
         warnings.accept(
             OneLine.of(file.toString())
-                + " has changed since the job began. The site alone trains on today's data, and the federation may have trained on some of today's validation records");
+                + " has changed since the job began. Today's data is used, and the federation may have trained on some of today's validation records");
         break;
       }
     }

@@ -2,11 +2,14 @@ package io.tributary.simulation.attack;
 
 import io.tributary.client.SharedMemory;
 import io.tributary.client.data.Records;
+import io.tributary.client.scoring.ScoringProgress;
+import io.tributary.client.scoring.ScoringSet;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
@@ -31,6 +34,7 @@ import io.tributary.training.TrainingResult;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
+import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
@@ -38,6 +42,7 @@ import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -47,6 +52,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -55,7 +61,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Records, and the model that learns from them: rows of a table or pictures, or passages of text.
+ * Records, and the model that learns from them: rows of a table or pictures, passages of text, or
+ * whole texts.
  */
 public sealed interface Corpus {
   /** For people. */
@@ -142,8 +149,7 @@ public sealed interface Corpus {
                           .layout()
                           .trainableDelta(task.weights(), result.parameters());
                   defence.atSite(update);
-                  return new LocalUpdate(
-                      update, training, Map.of(JobSpec.TRAINING_METRICS.get(0), result.meanLoss()));
+                  return new LocalUpdate(update, training, metrics(task, result));
                 } catch (TrainingDivergedException e) {
                   throw new TaskRefusedException("training diverged: " + e.getMessage(), e);
                 } catch (IOException e) {
@@ -151,11 +157,20 @@ public sealed interface Corpus {
                 }
               }
 
+              private Map<String, Double> metrics(TrainingTask task, TrainingResult result) {
+                Map<String, Double> metrics =
+                    new LinkedHashMap<>(Map.of(JobSpec.TRAINING_METRICS.get(0), result.meanLoss()));
+                if (task.job().trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
+                  metrics.put(
+                      JobSpec.HELD_OUT_ACCURACY,
+                      heldOut.evaluate(engine, task.weights()).accuracy());
+                }
+                return metrics;
+              }
+
               @Override
               public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
-                Evaluation evaluation = heldOut.evaluate(engine, task.weights());
-                return new LocalEvaluation(
-                    evaluation.totalLoss(), evaluation.targetCount(), evaluation.answers());
+                return ModelTrainer.reported(task.job(), heldOut.evaluate(engine, task.weights()));
               }
 
               /**
@@ -399,6 +414,91 @@ public sealed interface Corpus {
       return engine
           .use(job.model().textConfig())
           .evaluate(weights, examples(), done -> {}, () -> {});
+    }
+  }
+
+  /** A user's texts or conversations, as a pretrained model reads them. Each is one record. */
+  record Texts(String name, JobSpec job, RecordExamples all, List<Integer> chosen)
+      implements Corpus {
+    @Override
+    public int count() {
+      return chosen.size();
+    }
+
+    @Override
+    public Texts of(int... records) {
+      return new Texts(name, job, all, IntStream.of(records).mapToObj(chosen::get).toList());
+    }
+
+    private ScoringSet.OfTexts records() {
+      return new ScoringSet.OfTexts(
+          job.model().textConfig(),
+          all,
+          ScoringSet.singly(chosen.stream().mapToInt(text -> text)),
+          false);
+    }
+
+    /** What the model reads of each record. */
+    List<int[]> tokens() {
+      TokenBatch one = TokenBatch.of(job.model().textConfig(), 1);
+      List<int[]> each = new ArrayList<>();
+      for (int text : chosen) {
+        IntStream.Builder tokens = IntStream.builder();
+        all.fill(
+            text,
+            true,
+            new CounterRandom(0, text),
+            one,
+            () ->
+                IntStream.range(0, one.rows())
+                    .filter(one::present)
+                    .map(one::input)
+                    .forEach(tokens));
+        each.add(tokens.build().toArray());
+      }
+      return each;
+    }
+
+    @Override
+    public TrainingResult train(
+        TrainingEngine engine, TrainingTask task, TrainingProgress progress) {
+      return engine
+          .use(job.model().textConfig())
+          .train(
+              task.weights(),
+              records().toTrainOn(),
+              task.job().local(),
+              task.learningRate(),
+              task.batchSeed(),
+              progress,
+              () -> {});
+    }
+
+    @Override
+    public void byRecord(TrainingEngine engine, float[] weights, Consumer<RecordModel> work) {
+      RecordExamples own =
+          new RecordExamples() {
+            @Override
+            public boolean isUsable(int index) {
+              return true;
+            }
+
+            @Override
+            public void fill(
+                int index,
+                boolean whole,
+                RandomGenerator random,
+                TokenBatch batch,
+                Runnable filled) {
+              all.fill(chosen.get(index), whole, random, batch, filled);
+            }
+          };
+      work.accept(engine.use(job.model().textConfig()).byRecord(weights, own));
+    }
+
+    @Override
+    public Evaluation evaluate(TrainingEngine engine, float[] weights) {
+      return records().evaluate(engine, weights, ScoringProgress.SILENT);
     }
   }
 }

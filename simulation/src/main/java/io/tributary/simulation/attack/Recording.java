@@ -148,13 +148,18 @@ public record Recording(
                                                       "label",
                                                       label(rows, i)))
                                           .toList()
-                                      : ((Corpus.Passages) each)
-                                          .passages().stream()
-                                              .map(tokens -> Map.of("tokens", tokens))
-                                              .toList())
+                                      : tokens(each).stream()
+                                          .map(tokens -> Map.of("tokens", tokens))
+                                          .toList())
                           .toList())));
     }
     return directory;
+  }
+
+  private static List<int[]> tokens(Corpus corpus) {
+    return corpus instanceof Corpus.Texts texts
+        ? texts.tokens()
+        : ((Corpus.Passages) corpus).passages();
   }
 
   /** A class is a whole number, so that a script can index by it. */

@@ -126,7 +126,7 @@ public final class Trial {
   public static boolean suits(Corpus corpus, Question question) {
     return switch (question) {
       case RECORD -> corpus instanceof Corpus.Rows;
-      case LABELS -> corpus.job().data().classNames() != null;
+      case LABELS -> corpus instanceof Corpus.Rows && corpus.job().data().classNames() != null;
       case WORDS -> corpus instanceof Corpus.Passages;
       case MEMBERSHIP -> true;
     };
@@ -156,7 +156,12 @@ public final class Trial {
               null,
               1);
       case WORDS -> LocalTraining.ofSteps(0.01, each, 1);
-      case MEMBERSHIP -> LocalTraining.ofSteps(0.03, Math.min(each, 10), 10);
+      // The rate that suits a new model would wreck a pretrained one.
+      case MEMBERSHIP ->
+          LocalTraining.ofSteps(
+              corpus instanceof Corpus.Texts ? corpus.job().local().learningRate() : 0.03,
+              Math.min(each, 10),
+              10);
     };
   }
 

@@ -20,8 +20,14 @@ final class Experiments {
   /** Does all work on all cores, and gives the results in order. */
   static <T> List<T> all(Progress progress, List<Callable<T>> work)
       throws IOException, InterruptedException {
+    return all(progress, work, Runtime.getRuntime().availableProcessors());
+  }
+
+  /** The same on so many threads. */
+  static <T> List<T> all(Progress progress, List<Callable<T>> work, int threads)
+      throws IOException, InterruptedException {
     progress.at(0, work.size());
-    ExecutorService pool = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {
       List<T> results = new ArrayList<>();
       for (Future<T> each : work.stream().map(pool::submit).toList()) {

@@ -13,6 +13,7 @@ import io.tributary.simulation.attack.Attack;
 import io.tributary.simulation.attack.Corpus;
 import io.tributary.simulation.attack.Defence;
 import io.tributary.simulation.attack.Trial;
+import io.tributary.simulation.run.Workers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +74,7 @@ public record LeakExperiment(
   }
 
   /**
-   * Runs all simulations, on all cores.
+   * Runs all simulations, on all cores that there is memory for.
    *
    * @param keep whether they stay in the directory
    */
@@ -112,7 +113,9 @@ public record LeakExperiment(
             });
       }
     }
-    return result(asked, all(progress, work).iterator());
+    int threads =
+        corpora.stream().mapToInt(corpus -> Workers.standard(corpus.job(), 1)).min().orElse(1);
+    return result(asked, all(progress, work, Math.max(1, threads)).iterator());
   }
 
   private Result result(List<Asked> asked, Iterator<List<List<Trial.Finding>>> played)

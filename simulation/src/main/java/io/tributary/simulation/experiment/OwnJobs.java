@@ -1,8 +1,13 @@
 package io.tributary.simulation.experiment;
 
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.data.TextCorpus;
+import io.tributary.client.scoring.ScoringSet;
+import io.tributary.client.scoring.TestSets;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
@@ -10,10 +15,16 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.usage.Require;
 import io.tributary.simulation.attack.Corpus;
+import io.tributary.simulation.attack.Trial;
+import io.tributary.simulation.run.Workers;
+import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.table.ScaledRows;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** Makes a user's job and table fit for the experiments. */
@@ -25,7 +36,7 @@ public final class OwnJobs {
 
   /** Reads a job, and refuses one that cannot be attacked. */
   public static JobSpec read(Path job) {
-    JobSpec own = JobSpec.read(job);
+    JobSpec own = JobFiles.read(job, () -> Trial.SITES);
     Require.that(
         !own.asksStatistics(), job + " asks for statistics: name a job that trains a model");
     Require.that(
@@ -64,5 +75,28 @@ public final class OwnJobs {
             ? job
             : Kinds.with(job, "data", Kinds.with(job.data(), "features", scaled.features())),
         rows);
+  }
+
+  /** The usable texts, each once: a copy would be a member and a non-member at the same time. */
+  public static Corpus.Texts texts(JobSpec job, DataSource source, Consumer<String> warnings) {
+    Workers.requireRoom(job, 1);
+    SiteData data = TestSets.read(job, source, null, warnings);
+    if (job.model().head().languageModel()
+        && data.conversations().isEmpty()
+        && data.texts().textCount() < Trial.LEAST_RECORDS
+        && !new TextCorpus(source).hasColumns()) {
+      data = SiteData.ofParagraphs(data.texts().bytes());
+    }
+    ScoringSet.OfTexts usable = TestSets.texts(job, data, "--data", warnings);
+    Map<String, Integer> distinct = new LinkedHashMap<>();
+    for (int text : ScoringSet.flat(usable.records())) {
+      distinct.putIfAbsent(data.texts().annotated(text).text(), text);
+    }
+    if (distinct.size() < usable.records().size()) {
+      warnings.accept(
+          "--data: %d copies of other texts are left out"
+              .formatted(usable.records().size() - distinct.size()));
+    }
+    return new Corpus.Texts(job.name(), job, usable.texts(), List.copyOf(distinct.values()));
   }
 }

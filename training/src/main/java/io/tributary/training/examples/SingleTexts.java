@@ -42,6 +42,11 @@ public final class SingleTexts implements RecordExamples {
         };
   }
 
+  /** Where a text lies among the tokens. */
+  public Text text(int index) {
+    return texts.apply(index);
+  }
+
   @Override
   public boolean isUsable(int index) {
     Text text = texts.apply(index);
