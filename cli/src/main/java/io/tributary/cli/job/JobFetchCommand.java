@@ -58,7 +58,7 @@ final class JobFetchCommand extends JobCommand.OneJob {
                     name,
                     directory,
                     (done, total) ->
-                        progress.at("fetches the model: MB", done / MEGABYTE, total / MEGABYTE)));
+                        progress.at("fetches the model: MB", megabytes(done), megabytes(total))));
     LiveLine.finish();
     Map<String, Object> json = Json.fields(job);
     json.put("directory", directory.toAbsolutePath().toString());
@@ -97,4 +97,6 @@ final class JobFetchCommand extends JobCommand.OneJob {
     }
     uses.forEach(text::println);
   }
+
+private static long megabytes(long bytes) { return (bytes + MEGABYTE - 1) / MEGABYTE; }
 }
