@@ -21,7 +21,9 @@ import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.ledger.MemoryLedger;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -74,12 +76,13 @@ class LostSitesTest {
                           yield null;
                         }
                         case "isOpen" -> true;
+                        case "hashCode" -> System.identityHashCode(proxy);
                         case "bytesReceived", "bytesSent" -> 0L;
-                        case "remoteAddress" -> new InetSocketAddress("127.0.0.1", 1);
+                        case "remoteAddress" ->
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
                         default ->
                             method.isDefault()
-                                ? java.lang.reflect.InvocationHandler.invokeDefault(
-                                    proxy, method, arguments)
+                                ? InvocationHandler.invokeDefault(proxy, method, arguments)
                                 : null;
                       });
       listener.opened(connection);

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.Timer;
@@ -10,9 +11,11 @@ import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.Attendance.Kind;
 import io.tributary.coordinator.round.Attendance.Outlook;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -51,7 +54,8 @@ final class SiteWait {
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
   private boolean lacksSites;
   private boolean stepsAside;
-  private String told = "";
+  private final Set<SiteName> told = new HashSet<>(); // named since the job began to wait
+
   private @Nullable String failure;
 
   /** Calls {@code lookAgain} whenever one of its waits is over. */
@@ -95,7 +99,7 @@ final class SiteWait {
     if (outlook == Outlook.WAITS && notice.isOver()) {
       tellOperator();
     } else {
-      told = "";
+      told.clear();
     }
 
     RoundRules rules = job.spec().round();
@@ -133,20 +137,26 @@ final class SiteWait {
             >= job.spec().round().cohort();
   }
 
+  /** Calls the operator when a further site is lost. A steward's wait has an event of its own. */
   private void tellOperator() {
-    String message = "Job " + job.name() + " waits for " + attendance.awaited();
-    // A site that waits for its steward has had an event of its own, and quiet hours need none.
-    boolean onlyPostponed =
-        attendance.count(Kind.READY) + attendance.count(Kind.POSTPONED) >= attendance.needed();
-    Long last = toldAtMillis.get(message);
-    if (!onlyPostponed
-        && !message.equals(told)
-        && (last == null || timer.nowMillis() - last >= REPEAT_MILLIS)) {
-      toldAtMillis.put(message, timer.nowMillis());
-      LOG.warn("job={} waits for {}", job.name(), attendance.awaited());
-      audit.get().event("waits", job.name(), message);
+    List<SiteName> lost =
+        attendance.sites().entrySet().stream()
+            .filter(
+                site ->
+                    site.getValue().kind() == Kind.AWAY || site.getValue().kind() == Kind.FAILING)
+            .map(Map.Entry::getKey)
+            .toList();
+    boolean uninvited = attendance.sites().size() < attendance.needed() && toldAtMillis.isEmpty();
+    if (!told.addAll(lost) && !uninvited) {
+      return;
     }
-    told = message;
+    String awaited = attendance.awaited();
+    Long last = toldAtMillis.get(awaited);
+    if (last == null || timer.nowMillis() - last >= REPEAT_MILLIS) {
+      toldAtMillis.put(awaited, timer.nowMillis());
+      LOG.warn("job={} waits for {}", job.name(), awaited);
+      audit.get().event("waits", job.name(), "Job " + job.name() + " waits for " + awaited);
+    }
   }
 
   private void fail(String after) {
