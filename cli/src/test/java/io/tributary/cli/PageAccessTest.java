@@ -215,6 +215,8 @@ class PageAccessTest extends ExampleFederation {
             read("job.yaml").replace("name: patients", "name: theirs") + "sites: [east, south]");
     assertThat(tabs.get("auditor").ask(200, "GET /v1/sheet?job=theirs").toString())
         .contains("south");
+    tabs.get("steward").ask(409, "GET /v1/jobs/theirs/yaml");
+    tabs.get("steward").ask(200, "GET /v1/jobs/patients/yaml");
     for (String route : List.of("GET /v1/sheet?job=theirs", "GET /v1/jobs")) {
       assertThat(tabs.get("steward").ask(200, route).toString())
           .contains("theirs")

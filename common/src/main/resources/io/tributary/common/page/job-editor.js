@@ -18,7 +18,7 @@ const savedDraft = () => JSON.parse(sessionStorage.getItem(DRAFT_KEY) ?? '{}');
 export class JobEditor {
   #choice = el('fieldset', {}, el('legend', {class: 'hint'}, 'What should the sites do together?'));
   #fields = el('fieldset', {'aria-label': 'Settings'});
-  #yaml = el('textarea', {id: 'yaml', class: 'code', rows: 16, spellcheck: 'false', autocapitalize: 'off', 'aria-describedby': 'verdict'});
+  #yaml = el('textarea', {id: 'yaml', class: 'code', rows: 22, spellcheck: 'false', autocapitalize: 'off', 'aria-describedby': 'verdict'});
   #verdict = el('p', {id: 'verdict', role: 'status'});
   #notice = el('div', {class: 'actions', hidden: true}, 'The edited YAML counts now.', button('Back to the form', () => this.#discard()));
   #edited = false;

@@ -153,14 +153,23 @@
       type: choice
       value: logistic-regression
       choices:
-        - {value: logistic-regression, label: 'Logistic regression: a class'}
-        - {value: mlp, label: 'Neural network: a class'}
-        - {value: linear-regression, label: 'Linear regression: a number'}
+        - {value: logistic-regression, label: Logistic regression}
+        - {value: mlp, label: MLP classifier}
+        - {value: linear-regression, label: Linear regression}
     - {key: data.label.name, label: Label column, type: text, offers: columns, hint: What the model predicts.}
     - {key: data.label.classes, label: Classes, type: list, hint: 'With commas: healthy, ill', when: {model.preset: [logistic-regression, mlp]}}
     - {key: data.label.range, label: Label range, type: range, hint: Such as 0 to 60., when: {model.preset: [linear-regression]}}
     - {key: data.features, label: Features, type: features, offers: columns, hint: 'Give a category its levels (no, yes), and a number its usual range (20 to 90). “If missing” is imputed for empty cells.'}
     - {key: rounds, label: Rounds, type: number, value: 20, hint: How often the sites’ updates are averaged.}
+    - key: keep
+      label: Model to keep
+      type: choice
+      value: best
+      hint: An MLP soon overfits a small table.
+      when: {model.preset: [mlp], privacy.protect: ['']}
+      choices:
+        - {value: best, label: Lowest validation loss}
+        - {value: last, label: Last round}
     - {key: local.steps, label: Steps per round, type: number, value: 20, advanced: true}
     - {key: local.learning-rate, label: Learning rate, type: number, value: '0.02', advanced: true}
     - {key: local.batch-size, label: Batch size, type: number, value: 64, advanced: true}

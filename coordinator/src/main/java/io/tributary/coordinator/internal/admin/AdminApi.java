@@ -155,7 +155,18 @@ final class AdminApi {
   }
 
   private Answer spec(Route.Call call, Function<JobSpec, ?> form) {
-    return seen(jobs.spec(call.name()).thenApply(form));
+    String site = call.visitor().site();
+    return seen(
+        jobs.spec(call.name())
+            .thenApply(
+                job -> {
+                  if (site != null && AdminServer.excludes(job, site)) {
+                    throw UserErrorException.refused(
+                        "job %s is for other sites than %s: ask an operator about it"
+                            .formatted(job.name(), site));
+                  }
+                  return form.apply(job);
+                }));
   }
 
   private static List<?> tensors(JobSpec job) {

@@ -158,7 +158,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
   /** That of a job at rest is read from the ledger, so only once. */
   private JobStatus status(JobView job) {
     Function<JobView, JobStatus> ask = any -> PageServer.soon(jobs.show(job.job())).status();
-    if (!job.state().equals("running") || Boolean.TRUE.equals(job.waitsForSites())) {
+    if (!job.state().equals("running")) {
       return resting.computeIfAbsent(job, ask);
     }
     JobStatus first = PageServer.soon(jobs.status()); // from memory; most often the only job

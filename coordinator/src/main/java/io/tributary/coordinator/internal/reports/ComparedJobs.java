@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -178,9 +179,25 @@ public final class ComparedJobs {
         (key, value) -> {
           if (value.isObject()) {
             flatten(prefix + key + ".", value, into);
+          } else if (value.path(0).has("name")) { // columns, each of which gets a row
+            value.forEach(
+                column ->
+                    into.put(prefix + key + ": " + column.path("name").asText(), text(column)));
           } else {
-            into.put(prefix + key, value.isValueNode() ? value.asText() : value.toString());
+            into.put(prefix + key, text(value));
           }
         });
+  }
+
+  private static String text(JsonNode value) {
+    if (value.isObject()) {
+      return value
+          .propertyStream()
+          .map(part -> part.getKey() + ": " + text(part.getValue()))
+          .collect(Collectors.joining(", "));
+    }
+    return value.isArray()
+        ? value.valueStream().map(ComparedJobs::text).toList().toString()
+        : value.asText();
   }
 }

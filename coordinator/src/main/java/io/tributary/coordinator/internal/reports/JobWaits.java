@@ -39,11 +39,7 @@ final class JobWaits {
     List<String> paragraphs =
         switch (state(view)) {
           case "queued" -> queued(all);
-          case "waiting" ->
-              lacking(
-                  view,
-                  "The job waits for sites",
-                  "It goes on by itself when enough sites can take part. Other jobs run meanwhile.");
+          case "waiting" -> lacking(view, "The job waits for sites", outlook(status));
           case "running" -> running(view, status);
           default -> List.of();
         };
@@ -85,20 +81,26 @@ final class JobWaits {
     if (status.waiting() != null
         || "gathering".equals(status.phase())
         || reason.startsWith("waits")) {
-      return lacking(
-          view,
-          reason.isEmpty() ? "The job waits for sites" : reason,
-          "It goes on when enough sites can take part.");
+      return lacking(view, reason.isEmpty() ? "The job waits for sites" : reason, outlook(status));
     }
     return !reason.isEmpty() && "opening".equals(status.phase())
         ? List.of("Secure aggregation is revealing the sum: " + reason)
         : List.of();
   }
 
+  private static String outlook(JobStatus status) {
+    return "It goes on by itself when enough sites can take part."
+        + (status.waiting() == null
+            ? ""
+            : " It gives up in "
+                + Sheet.duration(status.waiting().millisLeft() / 1_000)
+                + ", unless you pause it.");
+  }
+
   private static List<String> lacking(JobView view, String otherwise, String outlook) {
     String cause = Objects.requireNonNullElse(view.reason(), otherwise);
     List<String> paragraphs = new ArrayList<>();
-    paragraphs.add(cause.startsWith("waits") ? "The job " + cause : cause);
+    paragraphs.add(cause.startsWith("waits") ? "The job " + cause + "." : cause);
     paragraphs.addAll(missing(view, cause));
     paragraphs.add(outlook);
     return paragraphs;

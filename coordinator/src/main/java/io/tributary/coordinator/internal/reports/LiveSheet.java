@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -142,12 +143,15 @@ public final class LiveSheet {
     boolean othersRun =
         all.stream()
             .anyMatch(other -> JobWaits.state(other).equals("running") && !other.equals(view));
+    Map<String, String> errors = new HashMap<>(charts.troubles());
+    named.forEach(
+        site -> errors.putIfAbsent(site, "")); // also one that has never connected has a row
     return LiveTables.sites(
         status.sites().stream()
             .filter(site -> named.isEmpty() || named.contains(site.site()))
             .toList(),
         own,
-        charts.troubles(),
+        errors,
         view.state().equals("running") ? Look.BAD : Look.PLAIN,
         othersRun ? "no task of this job" : "idle");
   }
