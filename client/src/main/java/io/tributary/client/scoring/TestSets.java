@@ -71,6 +71,9 @@ public final class TestSets {
       warnings.accept(
           "the two text columns of the test data are joined into one text, because the model's job has no data.pairs: true");
     }
+    corpus
+        .warnings()
+        .forEach(warning -> warnings.accept(OneLine.of(warning.toString(), Integer.MAX_VALUE)));
     return SiteData.of(TextDatasets.concat(parts.values()), tokenizer, DataLimits.standard());
   }
 
