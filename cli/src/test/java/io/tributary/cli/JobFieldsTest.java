@@ -10,6 +10,8 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -94,10 +96,19 @@ class JobFieldsTest {
               .edit()
               .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
               .build();
+      List<String> classes = job.at("/data/classes").isArray() ? List.of("ham", "spam") : null;
+      if (classes != null) {
+        pretrained =
+            pretrained
+                .edit()
+                .stack(Stack.ENCODER)
+                .head(HeadRules.ofFamily(HeadRules.Kind.CLASSIFICATION, 2))
+                .build();
+      }
       UnresolvedJob named =
           UnresolvedJob.of(job.toString().getBytes(StandardCharsets.UTF_8), row.getValue())
               .orElseThrow();
-      assertThat(named.resolved(pretrained, null, () -> 2)).isNotNull();
+      assertThat(named.resolved(pretrained, classes, () -> 2)).isNotNull();
       return;
     }
     assertThat(

@@ -33,7 +33,7 @@
       choices:
         - {value: lora, label: A LoRA adapter}
         - {value: full, label: The whole model}
-    - &steps {key: local.steps, label: Steps per round, type: number, value: 10, advanced: true}
+    - &steps {key: local.steps, label: Steps per round, type: number, optional: true, advanced: true, hint: 'If empty, they follow each site’s data.'}
     - &rate {key: local.learning-rate, label: Learning rate, type: number, optional: true, advanced: true, hint: The default suits the task.}
     - &context {key: model.context-length, label: Context length, type: number, optional: true, advanced: true, hint: In tokens. Longer texts are cut off.}
     - &protect
