@@ -52,7 +52,7 @@ abstract class AskedSite {
                     String.format(
                         Locale.ROOT,
                         "%.4f,%s%n",
-                        seed + random.nextDouble(),
+                        9 * random.nextDouble(),
                         row % 2 == 0 ? "a" : "b"))
             .collect(Collectors.joining("", "x,kind\n", "")));
   }

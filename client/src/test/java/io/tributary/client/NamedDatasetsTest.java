@@ -13,6 +13,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.v1.Envelope.MessageCase;
 import io.tributary.common.wire.v1.UploadOffer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
@@ -234,6 +235,19 @@ final class NamedDatasetsTest extends AskedSite {
             terms(dataset, rows, seed)
                 .mayFollow(SumTerms.read(directory.resolve("terms")).orElseThrow()))
         .isEqualTo(allowed);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"apart.csv, true", "nearly.csv, false"})
+  void aSecureSumOfOtherFeaturesIsARepeatOnlyIfTheirValuesAreTheSame(String file, boolean allowed)
+      throws IOException {
+    String json = new String(job("job", "dataset: labs").toJson(), StandardCharsets.UTF_8);
+    RowSample rows =
+        RowSample.read(
+            read("data: {path: " + file + ", columns: {crp: x}}").data(),
+            JobSpec.fromJson(json.replace("\"x\"", "\"crp\"").getBytes(StandardCharsets.UTF_8)));
+    SumTerms first = terms("first", 100, 1);
+    assertThat(first.on(rows).mayFollow(first)).isEqualTo(allowed);
   }
 
   private SumTerms terms(String dataset, int rows, int seed) throws IOException {

@@ -63,6 +63,7 @@ final class SiteAnswersTest extends AskedSite {
     assertThat(PrivacyAccount.read(config).statement().runs().get(0).underWay()).isTrue();
 
     start(BUDGET);
+    peer.expect(Envelope.MessageCase.LOG_REQUEST);
     assertThat(ask(first)).isEqualTo("AGREES");
     peer.send(Envelope.newBuilder().setFarewell(end.setMayResume(false)));
     catalogue();

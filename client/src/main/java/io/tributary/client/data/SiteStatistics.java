@@ -6,8 +6,8 @@ import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.tables.ColumnCells;
 import io.tributary.client.data.internal.tables.ColumnEntries;
-import io.tributary.client.data.internal.tables.NearAnswers;
 import io.tributary.client.data.internal.tables.SiteWords;
+import io.tributary.client.data.internal.tables.Sketch;
 import io.tributary.common.analysis.SmallCells;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.DoubleFunction;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -95,6 +96,7 @@ public final class SiteStatistics {
     Table table = readTable(job);
     Path directory = job.dataset() == null ? root : root.resolve(job.dataset() + DATASET_SUFFIX);
     Map<Path, Kept> fresh = new HashMap<>();
+    Map<Path, Sketch> sketches = new HashMap<>();
     List<Statistics.Summary> columns = new ArrayList<>();
     try {
       for (Statistics.Column asked : job.data().columns()) {
@@ -112,7 +114,8 @@ public final class SiteStatistics {
         }
         if (kept == null) {
           kept = Kept.of(summary(table, asked, here));
-          requireNoNearCopy(directory, kept.answer());
+          sketches.put(file, sketch(table, table.indexOf(here.name())));
+          requireNoNearCopy(directory, kept.answer(), sketches.get(file));
           fresh.put(file, kept);
         }
         if (kept.format() == null && kept.answer().gaps() == least) {
@@ -130,6 +133,10 @@ public final class SiteStatistics {
         DurableFiles.createOwnerOnlyDirectories(directory);
         DurableFiles.syncDirectory(root);
         DurableFiles.syncDirectory(root.getParent());
+        if (sketches.containsKey(file)) {
+          DurableFiles.writeOwnerOnly(
+              sketchFile(file), ConfigReader.toCanonicalJson(sketches.get(file)));
+        }
         DurableFiles.writeOwnerOnly(file, ConfigReader.toCanonicalJson(fresh.get(file)));
       }
     } catch (IOException e) {
@@ -183,7 +190,8 @@ public final class SiteStatistics {
    * Two data sets may hold nearly the same patients, and would then give the second answer that one
    * refuses.
    */
-  private void requireNoNearCopy(Path own, Statistics.Summary answer) throws IOException {
+  private void requireNoNearCopy(Path own, Statistics.Summary answer, Sketch values)
+      throws IOException {
     if (Files.notExists(root)) {
       return;
     }
@@ -197,7 +205,7 @@ public final class SiteStatistics {
     List<Statistics.Summary> near = new ArrayList<>();
     for (Path file : others) {
       Statistics.Summary earlier = read(file).answer();
-      if (NearAnswers.mayDifferByFew(answer, earlier, least)) {
+      if (isNear(answer, values, earlier, sketchFile(file))) {
         near.add(Kinds.with(Kinds.with(earlier, "name", answer.name()), "date", answer.date()));
       }
     }
@@ -206,6 +214,38 @@ public final class SiteStatistics {
           "this site has answered for nearly the same values of %s from another data set, and gives no second answer: ask that data set"
               .formatted(answer.name()));
     }
+  }
+
+  /** An answer of an earlier release has no sketch, so its name and its count must decide. */
+  private boolean isNear(
+      Statistics.Summary answer, Sketch values, Statistics.Summary earlier, Path sketchFile)
+      throws IOException {
+    if (Files.notExists(sketchFile)) {
+      return Words.nameKey(answer.name()).equals(Words.nameKey(earlier.name()))
+          && Math.abs(answer.count() - earlier.count()) < least;
+    }
+    byte[] json = BoundedFile.read(sketchFile, ConfigReader.MAX_CONFIG_BYTES);
+    return values.distance(ConfigReader.readJson(json, Sketch.class, sketchFile.toString()))
+        < least;
+  }
+
+  private static Path sketchFile(Path answer) {
+    return answer.resolveSibling(answer.getFileName() + ".sketch");
+  }
+
+  /** Of the cells as they are written, before any conversion of units or words. */
+  private static Sketch sketch(Table table, int column) {
+    IntFunction<String> texts = table.texts(column);
+    return Sketch.of(
+        IntStream.range(0, table.rows())
+            .filter(row -> !Words.isMissing(texts.apply(row)))
+            .mapToLong(
+                row -> {
+                  float number = table.number(row, column);
+                  return Float.isNaN(number)
+                      ? Records.name(Words.valueKey(texts.apply(row)))
+                      : Float.floatToIntBits(number);
+                }));
   }
 
   private Table readTable(JobSpec job) {

@@ -1,6 +1,7 @@
 package io.tributary.client.internal.analysis;
 
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.tables.Sketch;
 import io.tributary.common.analysis.FollowUp;
 import io.tributary.common.analysis.Frequencies;
 import io.tributary.common.analysis.SiteRows;

@@ -8,6 +8,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.tables.Sketch;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -29,13 +31,19 @@ import org.jspecify.annotations.Nullable;
  * sets are the same rows under two names.
  *
  * @param dataset its name
- * @param reading digest of what was hashed of each row; samples compare only if it is equal
+ * @param reading digest of what was hashed of each row; the hashes compare only if it is equal
  * @param hashes ascending
+ * @param columns the values of a table's features, which compare whatever two jobs read
  */
 @NullMarked
-public record RowSample(String dataset, String reading, List<Integer> hashes) {
+public record RowSample(
+    String dataset, String reading, List<Integer> hashes, List<Sketch> columns) {
   private static final int SIZE = 256;
   private static final int MIN_COMPARED = 10;
+  private static final int MAX_COLUMNS = 32;
+
+  /** Two columns that differ in fewer rows are taken for one. */
+  private static final int MIN_DIFFERENT_ROWS = 10;
 
   /** Rows of a few coarse columns are equal by chance, too. */
   private static final double MAX_SHARED = 0.25;
@@ -48,28 +56,22 @@ public record RowSample(String dataset, String reading, List<Integer> hashes) {
     try {
       if (job.modelConfig() instanceof TableConfig model) {
         return model.image() != null
-            ? of(job, "images " + model.image(), images(source))
-            : of(
-                job,
-                model.features().stream()
-                    .map(feature -> Words.nameKey(feature.name()))
-                    .sorted()
-                    .toList()
-                    .toString(),
-                rows(source, model));
+            ? of(job, "images " + model.image(), images(source), List.of())
+            : ofTable(job, source, model);
       }
       TextDataset texts = DataReader.read(source, DataLimits.standard()).sound();
       return of(
           job,
           "texts",
           IntStream.range(0, texts.textCount())
-              .mapToLong(text -> CounterRandom.streamOf(texts.annotated(text).text())));
+              .mapToLong(text -> CounterRandom.streamOf(texts.annotated(text).text())),
+          List.of());
     } catch (UserErrorException e) {
       return null;
     }
   }
 
-  private static RowSample of(JobSpec job, String reading, LongStream rows) {
+  private static RowSample of(JobSpec job, String reading, LongStream rows, List<Sketch> columns) {
     TreeSet<Integer> smallest = new TreeSet<>();
     rows.forEach(
         row -> {
@@ -81,7 +83,8 @@ public record RowSample(String dataset, String reading, List<Integer> hashes) {
     return new RowSample(
         SiteDatasets.nameIn(job),
         Sha256.hex(reading.getBytes(StandardCharsets.UTF_8)),
-        List.copyOf(smallest));
+        List.copyOf(smallest),
+        columns);
   }
 
   private static LongStream images(DataSource source) {
@@ -96,18 +99,33 @@ public record RowSample(String dataset, String reading, List<Integer> hashes) {
   /**
    * A row's hash depends neither on the job's scaling nor on its order of columns and categories.
    */
-  private static LongStream rows(DataSource source, TableConfig model) {
+  private static RowSample ofTable(JobSpec job, DataSource source, TableConfig model) {
     Table table = Table.read(source, DataLimits.standard());
     TableReading reading = new TableReading(table, IntStream.range(0, table.rows()), model);
     float[] cells = new float[model.features().size() + 1];
-    return IntStream.of(reading.usable())
-        .mapToLong(
-            row -> {
-              reading.read(row, cells);
-              return IntStream.range(0, model.features().size())
-                  .mapToLong(column -> hash(model.features().get(column), cells[column]))
-                  .sum();
-            });
+    List<Feature> features = model.features();
+    long[] rows = new long[reading.usable().length];
+    List<LongStream.Builder> columns =
+        Stream.generate(LongStream::builder).limit(Math.min(features.size(), MAX_COLUMNS)).toList();
+    for (int row = 0; row < rows.length; row++) {
+      reading.read(reading.usable()[row], cells);
+      for (int column = 0; column < features.size(); column++) {
+        long hash = hash(features.get(column), cells[column]);
+        rows[row] += hash;
+        if (column < columns.size()) {
+          columns.get(column).add(hash);
+        }
+      }
+    }
+    return of(
+        job,
+        features.stream()
+            .map(feature -> Words.nameKey(feature.name()))
+            .sorted()
+            .toList()
+            .toString(),
+        LongStream.of(rows),
+        columns.stream().map(column -> Sketch.of(column.build())).toList());
   }
 
   private static long hash(Feature feature, float cell) {
@@ -120,11 +138,21 @@ public record RowSample(String dataset, String reading, List<Integer> hashes) {
 
   /** Whether these are shown to be other rows, of another data set. */
   boolean isApartFrom(RowSample other) {
+    if (dataset.equals(other.dataset)) {
+      return false;
+    }
+    if (!reading.equals(other.reading)) {
+      return !columns.isEmpty()
+          && !other.columns.isEmpty()
+          && columns.stream()
+              .allMatch(
+                  own ->
+                      other.columns.stream()
+                          .allMatch(column -> own.distance(column) >= MIN_DIFFERENT_ROWS));
+    }
     int bound = Math.min(completeUpTo(), other.completeUpTo());
     long compared = Math.min(countUpTo(bound), other.countUpTo(bound));
-    return !dataset.equals(other.dataset)
-        && reading.equals(other.reading)
-        && compared >= MIN_COMPARED
+    return compared >= MIN_COMPARED
         && hashes.stream().filter(other.hashes::contains).count() <= MAX_SHARED * compared;
   }
 

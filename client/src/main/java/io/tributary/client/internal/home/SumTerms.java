@@ -28,7 +28,7 @@ import java.util.Optional;
  * @param rows null at a site without named data sets, or if they are not known
  */
 public record SumTerms(String label, String training, List<String> sites, RowSample rows) {
-  private static final int MAX_BYTES = 16 << 10;
+  private static final int MAX_BYTES = 128 << 10;
 
   public static SumTerms of(TaskOrder order) {
     return of(

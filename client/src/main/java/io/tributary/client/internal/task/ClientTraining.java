@@ -11,7 +11,6 @@ import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
-import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
@@ -47,11 +46,11 @@ import java.nio.ByteOrder;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -75,6 +74,7 @@ public final class ClientTraining {
   private static final Logger LOG = LoggerFactory.getLogger(ClientTraining.class);
 
   private static final int NAMED_FAILURES = 5;
+  private static final int MAX_SAMPLES = 16;
 
   private final SiteName site;
   private final LocalTrainer trainer;
@@ -82,8 +82,7 @@ public final class ClientTraining {
   private final CrashPoint crash;
   private final SiteDatasets datasets;
   final OpenAnalyses analyses;
-  private final Map<String, RowSample> samples =
-      Collections.synchronizedMap(RecentKeys.map()); // by run
+  private final Map<String, RowSample> samples = new ConcurrentHashMap<>(); // by run
 
   public ClientTraining(
       SiteName site,
@@ -158,6 +157,9 @@ public final class ClientTraining {
 
   /** Null unless the site has data sets to tell apart. */
   private RowSample rows(TaskOrder order) {
+    if (samples.size() > MAX_SAMPLES) {
+      samples.clear();
+    }
     JobSpec job = order.terms().job();
     return datasets
         .sourceFor(job)

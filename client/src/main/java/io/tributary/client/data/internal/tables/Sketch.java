@@ -1,4 +1,4 @@
-package io.tributary.client.internal.analysis;
+package io.tributary.client.data.internal.tables;
 
 import io.tributary.common.random.CounterRandom;
 import java.util.List;
@@ -11,10 +11,10 @@ import java.util.stream.LongStream;
  *
  * @param digest tells sets apart whose differences fall into one bucket
  */
-record Sketch(long digest, List<Integer> counts) {
+public record Sketch(long digest, List<Integer> counts) {
   private static final int BUCKETS = 256;
 
-  static Sketch of(LongStream elements) {
+  public static Sketch of(LongStream elements) {
     int[] counts = new int[BUCKETS];
     long digest = 0;
     for (long element : elements.toArray()) {
@@ -29,7 +29,7 @@ record Sketch(long digest, List<Integer> counts) {
    * How many elements were added, or removed if those are more. It errs low, but is 0 only for
    * equal sets.
    */
-  long distance(Sketch other) {
+  public long distance(Sketch other) {
     return digest == other.digest ? 0 : Math.max(1, Math.max(surplus(other), other.surplus(this)));
   }
 
