@@ -200,7 +200,7 @@ class ConsortiumIT extends ExampleFederation {
 
   /** Starts one process, with a site for each letter. */
   private void startSites(String letters) throws IOException {
-    launch(letters, "client start" + letters.replaceAll(".", " --config $0.yaml"));
+    launch(letters, "client start" + letters.replaceAll("[a-z]", " --config $0.yaml"));
   }
 
   private void kill(String name) throws InterruptedException {
