@@ -12,6 +12,9 @@ import java.util.function.ToDoubleFunction;
 final class RatioScore {
   private static final int PERMUTATIONS = 4_999;
 
+  /** Differences that agree within this share of the score are ties: float32 rounds as much. */
+  private static final double ROUNDING = 1e-5;
+
   private final Metric metric;
   private final double[] numerators;
   private final double[] denominators;
@@ -84,7 +87,8 @@ final class RatioScore {
   Difference minus(RatioScore other) {
     Estimate estimate = resampled(weights -> weighted(weights) - other.weighted(weights));
     SplittableRandom random = new SplittableRandom(1);
-    double observed = Math.abs(estimate.value()) * (1 - 1e-9); // a tie may differ by rounding
+    double score = of(Arrays.stream(numerators).sum(), Arrays.stream(denominators).sum());
+    double observed = Math.abs(estimate.value()) - ROUNDING * score;
     int asLarge = 1;
     for (int i = 0; i < PERMUTATIONS; i++) {
       asLarge += Math.abs(permuted(other, random)) >= observed ? 1 : 0;

@@ -12,11 +12,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.DoubleFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -144,5 +146,18 @@ class ScoredRecordsTest {
     assertThat(scores.get(Metric.F1)).isEqualTo(new Estimate(1, null));
     assertThat(scores).doesNotContainKey(Metric.AUC);
     assertThat(classifier(9, i -> i > 3).score(Metric.LOSS).interval()).isNull();
+  }
+
+  @Test
+  void aDifferenceOfRoundingIsWithinChanceEvenIfEveryRecordHasIt() {
+    DoubleFunction<ScoredRecords> model =
+        loss ->
+            new ScoredRecords(
+                Objective.LANGUAGE_MODEL,
+                Collections.nCopies(50, List.of(new ScoredExample.Tokens(loss, 1, 0))));
+    assertThat(model.apply(2).minus(model.apply(2.000001), Metric.LOSS).verdict())
+        .isEqualTo(Difference.Verdict.WITHIN_CHANCE);
+    assertThat(model.apply(2).minus(model.apply(2.01), Metric.LOSS).verdict())
+        .isEqualTo(Difference.Verdict.BETTER);
   }
 }
