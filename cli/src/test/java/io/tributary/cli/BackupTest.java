@@ -84,6 +84,9 @@ class BackupTest extends ExampleFederation {
   @Test
   void aCurrentBackupGoesOnToTheModelOfAnUndisturbedJob() throws Exception {
     federate("patients");
+    closeAll();
+    change("coordinator.yaml", "(?m)^home:", "spool: {keep: true}\nhome:");
+    serve();
     start("north", "south");
     submit(15, "");
     awaitRound(2);
@@ -95,6 +98,7 @@ class BackupTest extends ExampleFederation {
     JobSummary restored = coordinator.jobs().ended("patients").get();
     change("job.yaml", "name: patients", "name: undisturbed");
     assertThat(restored.modelDigest()).isEqualTo(train().modelDigest());
+    run(0, "log replay patients" + RESTORED);
     run(0, "client receipts verify --config ~north.yaml");
   }
 
