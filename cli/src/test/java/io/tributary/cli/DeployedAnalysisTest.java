@@ -36,6 +36,9 @@ class DeployedAnalysisTest extends ExampleFederation {
   @BeforeEach
   void threeSites() throws Exception {
     federate("patients");
+    // Or a declined job would wait for these two.
+    run(0, "certs revoke --dir ~pki --site north");
+    run(0, "certs revoke --dir ~pki --site south");
     closeAll();
     change("coordinator.yaml", "home: ", "spool: {keep: true}\nhome: ");
     serve();
@@ -97,11 +100,12 @@ class DeployedAnalysisTest extends ExampleFederation {
     change("c.csv", "c,.*\\R\\z", "");
     start("c");
     run(0, "job resume odds --config ~coordinator.yaml");
-    assertThat(shownWhenHalted()).contains("paused", "rows have changed");
+    assertThat(shownWhenHalted()).contains("rows have changed", "job resume odds");
 
     closeAll();
     Files.writeString(directory.resolve("c.csv"), table);
     serve();
+    run(0, "certs issue --dir ~pki --site north --force");
     start("a", "b", "c", "north");
     run(0, "job resume odds --config ~coordinator.yaml");
     JobSummary summary = coordinator.jobs().ended("odds").get();
@@ -143,7 +147,9 @@ class DeployedAnalysisTest extends ExampleFederation {
     assertThat(run(3, "client data --config ~b.yaml --job ~job.yaml")).contains("BROKEN", "arm=x");
     start("a", "b", "c");
     JobSummary summary = outcome(JOB);
-    assertThat(summary.reason()).contains("refused by b", "at least 45 rows").doesNotContain("arm");
+    assertThat(summary.reason())
+        .contains("Declined by b", "at least 45 rows")
+        .doesNotContain("arm");
     assertThat(summary.rounds()).isZero();
     assertThat(run(3, "job check --config ~coordinator.yaml --job ~job.yaml"))
         .contains("at least 45 rows");
@@ -216,7 +222,7 @@ class DeployedAnalysisTest extends ExampleFederation {
 
     serve();
     start("a", "b", "c");
-    assertThat(outcome(crude).reason()).contains("refused by b", "analysis.complete");
+    assertThat(outcome(crude).reason()).contains("Declined by b", "analysis.complete");
     assertThat(run(3, "job check --config ~coordinator.yaml --job ~crude.yaml"))
         .contains("policy.refuse-similar-rows");
     assertThat(run(0, "audit show --config ~b.yaml")).contains("similar-rows");

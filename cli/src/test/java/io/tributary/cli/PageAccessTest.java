@@ -339,6 +339,7 @@ class PageAccessTest extends ExampleFederation {
     eve.ask(409, at + "/approve");
     eve.ask(400, at + "/refuse", " ");
     eve.ask(200, at + "/refuse", "no consent");
+    assertThat(job.get().reason()).contains("its steward refuses: no consent");
 
     // A namesake, and other kinds of jobs.
     String yaml = read("job.yaml");
@@ -363,7 +364,7 @@ class PageAccessTest extends ExampleFederation {
     assertThat(eve.ask(200, at + "/read").path("summary").toString()).contains("cholesterol");
     eve.ask(422, "POST /v1/approvals/patients/approve");
     eve.ask(200, at + "/approve");
-    assertThat(job.get().isCompleted()).isTrue();
+    run(0, "job resume patients --wait --config ~coordinator.yaml");
     assertThat(run(0, "client jobs --config ~north.yaml"))
         .containsOnlyOnce("approved")
         .containsPattern(digest.substring(0, 12) + " approved +steward eve");

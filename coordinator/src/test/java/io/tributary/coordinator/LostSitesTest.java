@@ -272,7 +272,8 @@ class LostSitesTest {
     timer.advance(1);
     serve();
     connect("north");
-    assertThat(view("study").reason()).isEqualTo("waits for west: not connected");
+    assertThat(view("study").reason())
+        .isEqualTo("waits for west: not connected. Declined by south: no such column");
     assertThat(view("study").missingSites()).containsEntry("south", "no such column");
     assertThat(connect("south").trainings()).isOne();
   }
@@ -287,7 +288,8 @@ class LostSitesTest {
     submit("study", "round: {cohort: 1, max-attempts: 1}");
     timer.advance(10_000);
     assertThat(older).allMatch(site -> site.trainings() == 1);
-    assertThat(view("study").reason()).isEqualTo("waits for north: not connected");
+    assertThat(view("study").reason())
+        .isEqualTo("waits for north: not connected. Declined by a, b, c, d: texts only");
     assertThat(new Site("north", Caller.CAPABILITIES, null).trainings()).isOne();
   }
 

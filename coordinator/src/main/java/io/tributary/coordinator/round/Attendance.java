@@ -68,26 +68,36 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
     return (int) sites.values().stream().filter(site -> site.kind() == kind).count();
   }
 
-  /** Names the sites that the job waits for. Those that have declined are not to blame. */
+  /**
+   * Names the sites that the job waits for. The declines follow, since they may show a mistake in
+   * the job.
+   */
   public String awaited() {
     String named = reasons(kind -> kind != Kind.READY && kind != Kind.DECLINED);
     int unknown = needed - sites.size() + count(Kind.DECLINED);
-    if (unknown <= 0) {
-      return named;
+    if (unknown > 0) {
+      named +=
+          (named.isEmpty() ? "" : "; ")
+              + unknown
+              + (unknown == 1 ? " more site" : " more sites")
+              + " to join";
     }
-    return (named.isEmpty() ? "" : named + "; ")
-        + unknown
-        + (unknown == 1 ? " more site" : " more sites")
-        + " to join";
+    return named + declines();
   }
 
   /** Says why the job ends without its sites, with the declines first. */
   public String failure() {
-    String declines = reasons(kind -> kind == Kind.DECLINED);
+
     String others = reasons(kind -> kind != Kind.READY && kind != Kind.DECLINED);
     return "only %s of at least %s can take part".formatted(count(Kind.READY), needed)
-        + (declines.isEmpty() ? "" : ". Declined by " + declines)
+        + declines()
         + (others.isEmpty() ? "" : ". Missing: " + others);
+  }
+
+  private String declines() {
+    return count(Kind.DECLINED) == 0
+        ? ""
+        : ". Declined by " + reasons(kind -> kind == Kind.DECLINED);
   }
 
   private String reasons(Predicate<Kind> wanted) {

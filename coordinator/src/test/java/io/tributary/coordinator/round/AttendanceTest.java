@@ -63,10 +63,11 @@ class AttendanceTest {
   }
 
   @Test
-  void aFailureBeginsWithTheDeclinesAndAWaitLeavesThemOut() {
+  void aFailureBeginsWithTheDeclinesAndAWaitWithTheSitesThatMayCome() {
     assertThat(of(2, true, Kind.POSTPONED, Kind.DECLINED, Kind.DECLINED).failure())
         .isEqualTo(
             "only 0 of at least 2 can take part. Declined by s1, s2: DECLINED. Missing: s0: POSTPONED");
-    assertThat(of(2, true, Kind.READY, Kind.DECLINED, Kind.AWAY).awaited()).isEqualTo("s2: AWAY");
+    assertThat(of(2, true, Kind.READY, Kind.DECLINED, Kind.AWAY).awaited())
+        .isEqualTo("s2: AWAY. Declined by s1: DECLINED");
   }
 }
