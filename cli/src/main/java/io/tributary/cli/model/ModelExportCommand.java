@@ -105,12 +105,7 @@ final class ModelExportCommand extends Verb {
                     Modelfile.write(
                         description.textConfig(), tokenizer == null ? beside : tokenizer, out))
             : null;
-    if (format == ModelExport.Format.PEFT && AdapterMerge.made(description.config().base())) {
-      err()
-          .println(
-              "warning: the job started from the adapter %s, which this one does not include: load that and call merge_and_unload() first, or export as safetensors"
-                  .formatted(description.config().base()));
-    }
+
     if (format == ModelExport.Format.XGBOOST && !out.toString().endsWith(".json")) {
       err()
           .println(
@@ -156,7 +151,12 @@ final class ModelExportCommand extends Verb {
    * An adapter is of use only on its own base, which may have been the result of an earlier job.
    */
   private void noteMissingBase(BaseModel base) {
-    if (base.revision() == null && !new File(base.name(), "config.json").isFile()) {
+    if (AdapterMerge.made(base)) {
+      err()
+          .printf(
+              "warning: the job started from the adapter %s, which this one does not include: load that and call merge_and_unload() first, or export as safetensors%n",
+              base);
+    } else if (base.revision() == null && !new File(base.name(), "config.json").isFile()) {
       err()
           .printf(
               "note: the adapter holds only this job's change to its base %1$s, which transformers cannot load from here. If that is an earlier job's result, write it by `tributary model export --model %1$s --format safetensors --out base`, and load the adapter onto that. Or export this model as safetensors, which needs no base%n",
