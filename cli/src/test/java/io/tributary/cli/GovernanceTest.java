@@ -171,6 +171,7 @@ class GovernanceTest extends ExampleFederation {
   void aChangedByteAsksAgainAndARefusalStopsWorkUnderWay() throws Exception {
     add("north.yaml", "policy: {approval: steward}");
     change("job.yaml", "steps: 20", "steps: 9000000");
+    add("job.yaml", "sites: [north]");
     change("job.yaml", "cohort: 2", "cohort: 1");
     run(0, "client explain --job ~job.yaml --config ~north.yaml");
     run(0, "client approve patients --config ~north.yaml");

@@ -103,8 +103,11 @@ class TablesTest extends ExampleFederation {
     assertThat(directory.resolve("south-home/finished")).doesNotExist();
     String budget = "client budget --config ~south.yaml";
     assertThat(run(0, budget)).as("it has refused the job").doesNotContain("restored");
-    ScratchDirectory.deleteTree(directory.resolve("south-home/audit"));
-    assertThat(run(0, budget)).as("as from a backup before the job").contains("restored");
+    ScratchDirectory.deleteTree(directory.resolve("north-home/audit"));
+    ScratchDirectory.deleteTree(directory.resolve("north-home/receipts"));
+    assertThat(run(0, "client budget --config ~north.yaml"))
+        .as("as from a backup before the job")
+        .contains("restored");
     change(
         "north.yaml", "data:", "policy: {columns: [age, chest-pain, cholesterol, disease]}\ndata:");
     assertThat(run(3, "client data --config ~north.yaml --job ~job.yaml"))

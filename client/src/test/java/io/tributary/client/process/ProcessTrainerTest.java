@@ -338,10 +338,7 @@ class ProcessTrainerTest {
         () -> {
           trainer.reload(ProcessJobs.job());
           trainer.plan(ProcessJobs.job());
-          return ProcessHandle.current()
-              .children()
-              .filter(ProcessTrainerTest::isOfThisTest)
-              .toList();
+          return ProcessHandle.current().children().toList();
         };
     List<ProcessHandle> answering = afterReload.get();
     assertThat(afterReload.get())
