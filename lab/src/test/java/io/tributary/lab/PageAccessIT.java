@@ -214,7 +214,7 @@ class PageAccessIT {
     browser.picture("steward-phone", "light", 375, 800);
     browser.picture("steward-laptop", "light", 1240, 770);
     keys.at("Review", Keyboard.ENTER);
-    browser.await("(?i)Who asks[\\s\\S]*What leaves this site");
+    browser.await("Who asks[\\s\\S]*What leaves this site");
     browser.picture("review-phone", "dark", 375, 800);
     browser.picture("review-laptop", "light", 1240, 770);
     assertThat(browser.log("browser")).isEmpty();
