@@ -940,7 +940,13 @@ class MaskedJobTest {
     play(job(4, ""), 4);
     said.clear();
     submit(Kinds.with(plain(), "round", Kinds.with(plain().round(), "max-attempts", 2)), 4);
-    assertThat(play()).startsWith("FAILED").contains("start from other weights");
+    time.advance(60_000);
+    var waiting = core.jobs().status();
+    time.advance(0);
+    assertThat(waiting.join().sites())
+        .hasSize(4)
+        .allMatch(site -> site.reason().contains("start from other weights"));
+    assertThat(play()).startsWith("FAILED");
     assertNothingLeft("policy.repeat-masked");
     assertThat(play(Kinds.with(Kinds.with(plain(), "name", "seeded"), "seed", 1L), 4))
         .startsWith("COMPLETED");
