@@ -371,7 +371,7 @@ class Engine:
                 total += self.model.loss(outputs, targets) * len(targets)
                 answers.append((outputs if self.model.classifies else (outputs.argmax(1) == targets).sum()).flatten().float())
         if not math.isfinite(total.item()):
-            raise Refused(f"the held-out loss is {total.item()}: the model has diverged")
+            raise Refused(f"the validation loss is {total.item()}: the model has diverged")
         answers = torch.cat(answers)
         write(self.task["answers"], [(answers, torch.zeros(len(answers)))])
         return "evaluated", {"loss-total": total.item(), "examples": self.task["examples"]}
