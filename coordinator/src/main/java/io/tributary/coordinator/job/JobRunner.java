@@ -26,6 +26,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.Attendance;
+import io.tributary.coordinator.round.EvaluationMachine;
 import io.tributary.coordinator.round.EvaluationPlan;
 import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.Recovered;
@@ -33,6 +34,7 @@ import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundPlan;
 import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.SiteState;
+import io.tributary.coordinator.round.SiteTask;
 import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import java.time.Clock;
@@ -43,6 +45,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
@@ -102,6 +105,8 @@ public final class JobRunner {
 
   private final SortedMap<SiteName, String> absent = new TreeMap<>(); // by their own word, and why
   private int mostAbsent;
+  private int initialQuorum; // of the first evaluation
+  private final Map<SiteName, String> declines = new HashMap<>();
   private boolean forgetsRefusals;
 
   private TestData test; // null but in a simulation
@@ -169,6 +174,7 @@ public final class JobRunner {
     this.history = new RoundHistory(context);
     this.bounded = new BoundedSites(ledger, job);
     this.startedMillis = context.now();
+    this.initialQuorum = job.spec().round().quorum();
   }
 
   /**
@@ -233,11 +239,22 @@ public final class JobRunner {
   public void startWithout(int sites) {
     if (sites > mostAbsent) {
       mostAbsent = sites;
-      if (isGatheringCohort()) {
-        open.get().abandon();
-        open = Optional.empty();
-        evaluateInitial(head.orElseThrow());
-      }
+      gatherAnew();
+    }
+  }
+
+  /** Lets a job that only evaluates do with fewer sites than its quorum. */
+  public void settleFor(int sites) {
+    initialQuorum = sites;
+    mostAbsent = context.spec().round().cohort();
+    gatherAnew();
+  }
+
+  private void gatherAnew() {
+    if (isGatheringCohort()) {
+      open.get().abandon();
+      open = Optional.empty();
+      evaluateInitial(head.orElseThrow());
     }
   }
 
@@ -264,11 +281,7 @@ public final class JobRunner {
             ? Set.copyOf(JobMasks.named(context.spec()))
             : Set.of();
     return new SiteNeed(
-        context.spec().round().quorum(),
-        site -> true,
-        history.frozen().refusing(),
-        members,
-        members.size());
+        initialQuorum, site -> true, history.frozen().refusing(), members, members.size());
   }
 
   /** Whether nothing but another site can move the job: no task is open, and no attempt is due. */
@@ -284,6 +297,7 @@ public final class JobRunner {
 
   /** A site has declined the whole job; its open task ends at once. */
   public void declined(SiteName site, String why) {
+    declines.put(site, why);
     connected.remove(site); // or a phase that begins within this step would draw it
     open.ifPresent(phase -> phase.declined(site, why));
   }
@@ -617,7 +631,7 @@ public final class JobRunner {
     }
     evaluate( // the job's sites are still coming, and all are waited for
         evaluationPlan(
-            Math.max(rules.quorum(), rules.cohort() - mostAbsent),
+            Math.max(initialQuorum, rules.cohort() - mostAbsent),
             rules.startWaitMillis(),
             Optional.empty()),
         initial,
@@ -630,10 +644,10 @@ public final class JobRunner {
             freezeSites(initial, history.heldOut(finished));
             return;
           }
-          history.initial(initial.digest(), history.heldOut(finished));
+          history.initial(initial.digest(), history.heldOut(withDeclines(finished)));
           if (halt.isEmpty()
-              && finished.tasks().size() < rules.quorum()
-              && connected.size() < rules.quorum()) {
+              && finished.tasks().size() < initialQuorum
+              && connected.size() < initialQuorum) {
             end(
                 JobState.FAILED,
                 "only %s of at least %s sites connected within %s ms%s"
@@ -646,6 +660,24 @@ public final class JobRunner {
             nextRound();
           }
         });
+  }
+
+  /** The result of a job that only evaluates says which sites it does not count. */
+  private EvaluationState.Finished withDeclines(EvaluationState.Finished evaluation) {
+    if (context.spec().rounds() > 0) {
+      return evaluation;
+    }
+    Map<SiteName, SiteTask> tasks = new HashMap<>(evaluation.tasks());
+    declines.forEach(
+        (site, why) ->
+            tasks.putIfAbsent(
+                site,
+                new SiteTask(
+                    EvaluationMachine.ATTEMPT,
+                    SiteState.Refused.declined(why),
+                    OptionalLong.empty(),
+                    0)));
+    return new EvaluationState.Finished(evaluation.reason(), SiteTasks.of(tasks));
   }
 
   /**
@@ -665,7 +697,7 @@ public final class JobRunner {
             .map(Map.Entry::getKey)
             .toList();
     return !lost.isEmpty()
-        && (evaluation.tasks().size() - lost.size() < job.round().quorum()
+        && (evaluation.tasks().size() - lost.size() < initialQuorum
             || (job.masksUpdates() && !Collections.disjoint(lost, JobMasks.named(job))));
   }
 

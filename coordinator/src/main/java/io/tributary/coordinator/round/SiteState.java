@@ -96,7 +96,7 @@ public sealed interface SiteState {
     }
 
     /** The site's policy refused the task, in the site's words. */
-    static Refused declined(String words) {
+    public static Refused declined(String words) {
       return new Refused(DECLINED + ": " + words);
     }
 

@@ -91,6 +91,7 @@ final class SiteWait {
       membership.refresh(); // a site may have been invited meanwhile
       attendance = answers.attendance(runner.need(), runner.isOpening());
     }
+    doWithoutDecliningSites();
     Outlook outlook = attendance.outlook();
     lacksSites = outlook != Outlook.RUNS;
     boolean postponed = attendance.count(Kind.POSTPONED) > 0;
@@ -120,6 +121,19 @@ final class SiteWait {
               + " ms");
     } else if (cohortWait.isOver()) {
       runner.startWithout(rules.cohort());
+    }
+  }
+
+  /** Statistics and evaluations count whoever answers, unless the job names its sites. */
+  private void doWithoutDecliningSites() {
+    int possible = attendance.sites().size() - attendance.count(Kind.DECLINED);
+    if (job.spec().rounds() == 0
+        && job.spec().sites() == null
+        && possible > 0
+        && possible < attendance.needed()
+        && attendance.sites().size() >= attendance.needed()) {
+      runner.settleFor(possible);
+      attendance = answers.attendance(runner.need(), false);
     }
   }
 
