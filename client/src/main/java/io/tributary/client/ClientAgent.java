@@ -128,6 +128,9 @@ public final class ClientAgent implements AutoCloseable {
                   Optional.of(
                       ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))),
               audit);
+      if (!config.datasets().isEmpty()) {
+        SiteHome.allowDatasets(home.home());
+      }
       this.homeId = SiteHome.id(home.home(), new SecureRandom());
       audit.require(
           Audit.user(),

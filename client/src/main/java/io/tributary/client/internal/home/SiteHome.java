@@ -61,6 +61,9 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
 
   private static final String LAYOUT_VERSION = "tributary-site-3\n";
 
+  /** Its privacy account and its guards name data sets, which layout 3 cannot. */
+  private static final String LAYOUT_WITH_DATASETS = "tributary-site-4\n";
+
   /** Had no account; it is upgraded. */
   private static final String OLDER_LAYOUT = "tributary-site-2\n";
 
@@ -85,6 +88,18 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
       return home;
     } catch (IOException e) {
       throw unusable("home " + path + " cannot be prepared", e);
+    }
+  }
+
+  /** Raises the layout of an opened home, before anything about a named data set is stored. */
+  public static void allowDatasets(Path home) {
+    try {
+      if (!Files.readString(home.resolve(LAYOUT)).equals(LAYOUT_WITH_DATASETS)) {
+        DurableFiles.writeOwnerOnly(
+            home.resolve(LAYOUT), LAYOUT_WITH_DATASETS.getBytes(StandardCharsets.UTF_8));
+      }
+    } catch (IOException e) {
+      throw unusable("home " + home + " cannot be prepared", e);
     }
   }
 
@@ -300,12 +315,12 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
               + " is the site's home, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
-    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_VERSION) > 0) {
+    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_WITH_DATASETS) > 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
-              .formatted(home, found.strip(), LAYOUT_VERSION.strip()));
-    } else if (!found.equals(LAYOUT_VERSION)) {
+              .formatted(home, found.strip(), LAYOUT_WITH_DATASETS.strip()));
+    } else if (!found.equals(LAYOUT_VERSION) && !found.equals(LAYOUT_WITH_DATASETS)) {
       throw new UserErrorException(
           Kind.REFUSED,
           ("home %s has layout %s but this program writes %s: choose another directory for home;"
