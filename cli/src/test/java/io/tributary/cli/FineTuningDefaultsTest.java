@@ -103,4 +103,13 @@ class FineTuningDefaultsTest {
     assertThat(here.run(3, "simulate --job ~job.yaml --data ~sites --out ~run"))
         .contains("holds another simulation");
   }
+
+  @Test
+  void aLanguageModelTakesSmallStepsWithoutMomentum() throws IOException {
+    TinyCheckpoints.write("gpt2", here.directory().resolve("writer"));
+    JobSpec job =
+        JobFiles.read(here.write("job.yaml", "{name: a, rounds: 1, model: {from: writer}}"));
+    assertThat(List.of(job.local().steps(), job.local().batchSize())).containsExactly(20, 2);
+    assertThat(job.server()).isEqualTo(ServerRules.DEFAULT);
+  }
 }

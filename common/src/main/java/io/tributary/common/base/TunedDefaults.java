@@ -83,9 +83,11 @@ public final class TunedDefaults {
       return;
     }
     boolean writes = pretrained.head().languageModel();
-    int batch = tags ? 2 : 4;
+    int batch = tags || writes ? 2 : 4;
     local.put("batch-size", batch).put("steps", (writes ? 40 : 160) / batch);
-    if (!job.hasNonNull("server")
+    // A language model starts close to its goal, and momentum made its loss worse.
+    if (!writes
+        && !job.hasNonNull("server")
         && job.at("/algorithm/name").asText("fedavg").equals("fedavg")
         && job.at("/round/cohort").asInt() > 1) {
       job.set(
