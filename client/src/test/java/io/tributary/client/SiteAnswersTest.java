@@ -48,7 +48,8 @@ final class SiteAnswersTest extends AskedSite {
     Files.writeString(directory.resolve("t.csv"), "1.5,rare\n", StandardOpenOption.APPEND);
     start("data: t.csv\ndatasets: {guarded: {path: t.csv, policy: {approval: steward}}}");
     assertThat(ask(job("plain", ""))).contains("REFUSES", "does not know in kind");
-    assertThat(ask(job("probe", "dataset: guarded"))).startsWith("REFUSES").doesNotContain("kind");
+    assertThat(ask(job("probe", "dataset: guarded")))
+        .isEqualTo("WAITS its steward has not decided yet");
     assertThat(ask(privateJob("private", ""))).isEqualTo("AGREES");
   }
 

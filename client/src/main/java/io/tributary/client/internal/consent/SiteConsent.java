@@ -10,12 +10,15 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.receipts.StatementBodies;
+import io.tributary.common.receipts.StatementException;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
+import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.Verdict;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,8 +47,6 @@ public final class SiteConsent {
 
   private static final int MAX_RUNS = RecentKeys.MAX_KEYS;
   private static final long MAX_JOB_BYTES = 64 << 20;
-  private static final String WITHHELD =
-      "this site's data cannot serve the job. The reason is in the site's log, and does not leave without its steward";
 
   /** Why a site takes a job's tasks now, or does not. */
   public record Answer(Verdict verdict, String reason) {
@@ -132,6 +133,18 @@ public final class SiteConsent {
     }
   }
 
+  /** A job that ended while this site was away needs no steward any more. */
+  public void logged(LogEntries log) {
+    try {
+      if (approvals != null && log.getEnded() && log.getEntriesCount() > 0) {
+        approvals.forgetUnread(
+            StatementBodies.entry(log.getEntries(0).getBody()).jobDigest().hex());
+      }
+    } catch (IOException | StatementException e) {
+      LOG.warn("an ended job stays among those that wait: {}", OneLine.of(e));
+    }
+  }
+
   private void forgetDraftsOf(Digest job) {
     try {
       if (approvals != null) {
@@ -174,7 +187,7 @@ public final class SiteConsent {
     return run.replaceFirst("\\.[^.]*$", "");
   }
 
-  /** Examines a job, and lays it before the steward only if it could run here. */
+  /** Examines a job, and lays it before the steward unless its keys alone rule it out. */
   private void decide(AnnouncedRun run) {
     Finding finding;
     try {
@@ -184,7 +197,7 @@ public final class SiteConsent {
             datasets.sourceFor(run.job).map(source -> new FileChanges(source, clock)).orElse(null);
       }
       finding = examiner.examine(run.id, run.job);
-      if (finding.kind() == Kind.FITS) {
+      if (finding.kind() == Kind.FITS || finding.kind() == Kind.UNFIT_RECORDS) {
         askSteward(run.job, run.digest, run.json, run.submittedBy);
       }
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
@@ -303,8 +316,11 @@ public final class SiteConsent {
     return switch (run.finding().kind()) {
       case FITS -> permission(run.job, run.digest, busy);
       case READING, POSTPONED -> new Answer(Verdict.VERDICT_RESTS, reason);
+      // Even a bare decline would tell of the records, so it waits for the steward too.
       case UNFIT_RECORDS ->
-          new Answer(Verdict.VERDICT_REFUSES, approval(run.digest).agrees() ? reason : WITHHELD);
+          approval(run.digest).agrees()
+              ? new Answer(Verdict.VERDICT_REFUSES, reason)
+              : approval(run.digest);
       case NOT_ASKED, UNFIT, OVER_BUDGET, USED_UP -> new Answer(Verdict.VERDICT_REFUSES, reason);
     };
   }
