@@ -24,6 +24,10 @@ class LostSiteTest extends ExampleFederation {
                 "job clone patients --name again --wait --set round.start-wait-millis=500 --set round.quorum=2"
                     + CONFIG))
         .contains("failed", "south: not connected", "job resume again");
+    assertThat(run(0, "job fetch again --out ~early" + CONFIG))
+        .contains("not trained")
+        .doesNotContain("predict");
+    assertThat(run(0, "client budget --config ~north.yaml")).doesNotContain("--add again");
     start("south");
     await("site list" + CONFIG, "south");
     assertThat(run(0, "job resume again --wait" + CONFIG))
@@ -42,5 +46,20 @@ class LostSiteTest extends ExampleFederation {
         .containsPattern("took no part:\\s+west: it was not connected");
     assertThat(json("job list" + CONFIG).at("/0/sites").toString())
         .isEqualTo("[\"north\",\"south\"]");
+  }
+
+  @Test
+  void aStewardIsNotAskedAboutAJobThatEndedWhileTheSiteWasAway() throws Exception {
+    federate("patients");
+    change("north.yaml", "home: ", "policy: {approval: steward}\nhome: ");
+    start("north");
+    run(0, "job submit --job ~job.yaml" + CONFIG);
+    await("job list" + CONFIG, "waits for north: its steward");
+    open.pop().close();
+    run(0, "job stop patients" + CONFIG);
+    start("north");
+    run(0, "job clone patients --name later" + CONFIG);
+    await("client jobs --config ~north.yaml", "later");
+    assertThat(run(0, "client jobs --config ~north.yaml")).doesNotContain("patients");
   }
 }

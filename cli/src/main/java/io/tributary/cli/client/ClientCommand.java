@@ -31,6 +31,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobYaml;
 import io.tributary.training.jobs.JobFiles;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -192,7 +193,7 @@ final class ClientCommand extends Noun {
             out.println(ReviewOpening.text(spec, submittedBy, explanation));
             if (approvals != null) {
               out.printf(
-                  "The job itself:%n%s%n", OneLine.ofEach(ConfigReader.toYaml(spec)).indent(2));
+                  "The job itself:%n%s%n", OneLine.ofEach(JobYaml.forReading(spec)).indent(2));
             }
             out.print(explanation.text());
             if (approvals != null) {

@@ -78,6 +78,11 @@ final class JobFetchCommand extends JobCommand.OneJob {
           directory,
           job.modelDigest());
     }
+    if (job.round() == 0 && spec.rounds() > 0) {
+      text.println(
+          "warning: no round was completed, so this job has not trained the model at all.");
+      return;
+    }
     if (!job.state().equals("completed")) {
       text.println("The job is " + job.state() + ", so this is its newest checkpoint.");
     }
@@ -98,5 +103,7 @@ final class JobFetchCommand extends JobCommand.OneJob {
     uses.forEach(text::println);
   }
 
-private static long megabytes(long bytes) { return (bytes + MEGABYTE - 1) / MEGABYTE; }
+  private static long megabytes(long bytes) {
+    return (bytes + MEGABYTE - 1) / MEGABYTE;
+  }
 }

@@ -68,7 +68,9 @@ final class JobTexts {
 
   /** The job's sites that take no part, or took none. */
   static void missing(PrintWriter out, JobView job) {
-    if (job.missingSites() != null) {
+    // A job that has failed for lack of sites names them in its reason.
+    if (job.missingSites() != null
+        && !(job.state().equals("failed") && job.waitsForSites() != null)) {
       out.printf(
           "%n%s%n",
           job.state().equals("completed") ? "Sites that took no part:" : "Missing sites:");
@@ -223,7 +225,8 @@ final class JobTexts {
                         all, site.scores().accuracyInterval(), site.scores().aucInterval())));
       }
     }
-    out.println("all sites: " + all.sentence());
+    boolean whole = shown.heldOut().sites().stream().allMatch(site -> site.loss() != null);
+    out.println((whole ? "all sites: " : "the sites that answered: ") + all.sentence());
   }
 
   /** The cells of those intervals that the scores of all sites have. */

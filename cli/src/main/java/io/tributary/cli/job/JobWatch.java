@@ -145,7 +145,10 @@ final class JobWatch {
 
   private static String round(RoundRecord round, JobStatus status) {
     boolean analysis = status.roundsAtMost() != null;
-    Double loss = analysis || round.heldOut() == null ? null : round.heldOut().loss();
+    Double loss =
+        analysis || round.heldOut() == null || round.heldOut().statistics() != null
+            ? null
+            : round.heldOut().loss();
     return "round "
         + round.round()
         + (analysis ? "" : " of " + status.rounds())

@@ -122,7 +122,9 @@ public final class JobLine {
               : waits(status.waiting()));
     }
     List<String> atWork = atWork(status);
-    if (atWork.isEmpty() && status.reason() != null) {
+    if (status.reason() != null
+        && status.sites().stream()
+            .noneMatch(site -> site.connected() && atWork.contains(site.site()))) {
       return where + " " + status.reason();
     }
     if (atWork.isEmpty()) {

@@ -74,8 +74,7 @@ public final class TestSets {
     corpus
         .warnings()
         .forEach(warning -> warnings.accept(OneLine.of(warning.toString(), Integer.MAX_VALUE)));
-    corpus.warnings().forEach(warning -> warnings.accept(OneLine.of(warning.toString(), Integer.MAX_VALUE)));
-return SiteData.of(TextDatasets.concat(parts.values()), tokenizer, DataLimits.standard());
+    return SiteData.of(TextDatasets.concat(parts.values()), tokenizer, DataLimits.standard());
   }
 
   /** The texts that the job's model can be scored on. Messages call the data by this name. */

@@ -61,7 +61,9 @@ final class ClientInvariants {
     if (!known.equals(log.subList(0, Math.min(known.size(), log.size())))) {
       return Optional.of("has another log than the coordinator");
     }
-    return known.size() < log.size()
+    boolean concerned =
+        run.spec().namedSites().isEmpty() || run.spec().namedSites().contains(site.site.value());
+    return concerned && known.size() < log.size()
         ? Optional.of("has " + known.size() + " of " + log.size() + " log entries")
         : Optional.empty();
   }

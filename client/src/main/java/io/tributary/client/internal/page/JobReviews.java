@@ -7,10 +7,10 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.access.Role;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
 import io.tributary.common.page.Sheet;
@@ -101,7 +101,7 @@ final class JobReviews {
   private Answer read(Route.Call call) {
     Approvals.Entry entry = entry(call.name());
     JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
-    String yaml = OneLine.ofEach(ConfigReader.toYaml(job));
+    String yaml = OneLine.ofEach(JobYaml.forReading(job));
     Map<String, String> request = ReviewOpening.request(job, entry.submittedBy());
     if (!reading.tryAcquire()) {
       return Answer.error(429, "the site is reading its data for another review: ask again");

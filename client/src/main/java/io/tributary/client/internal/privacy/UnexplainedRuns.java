@@ -36,17 +36,24 @@ final class UnexplainedRuns {
   private static Set<String> answeredRuns(Path home) {
     Set<String> begun = new HashSet<>();
     Set<String> answered = new HashSet<>();
+    Set<String> watched = new HashSet<>(); // begun in this life of the client, so without a restore
+
     for (long place = 0; place >= 0; ) {
       Audit.Page page = Audit.page(home, place);
       for (String line : page.lines()) {
+        if (line.contains("\"did\":\"started\"")) {
+          watched.clear();
+        }
         Matcher run = RUN_IN_AUDIT.matcher(line);
         if (!run.find()) {
           continue;
         }
         if (line.contains("\"round\":0,") || line.contains("\"state\":\"queued\"")) {
           begun.add(run.group(1));
+          watched.add(run.group(1));
         }
-        if (ANSWER_IN_AUDIT.matcher(line).find()) {
+        if (ANSWER_IN_AUDIT.matcher(line).find()
+            || (watched.contains(run.group(1)) && line.contains("\"did\":\"ended-job\""))) {
           answered.add(run.group(1));
         }
       }

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -82,8 +83,9 @@ final class BackupFiles {
   /** Closes the content. A base model that several jobs share is stored once. */
   void copy(Path from, InputStream content, Path to) throws IOException {
     try (content) {
-      if (!Files.isDirectory(to.getParent())) {
-        DurableFiles.createOwnerOnlyDirectories(to.getParent());
+      Path directory = Objects.requireNonNull(to.getParent());
+      if (!Files.isDirectory(directory)) {
+        DurableFiles.createOwnerOnlyDirectories(directory);
       }
       Path same = soundByName.get(to.getFileName());
       if (digests.containsKey(to) || (same != null && link(to, same))) {

@@ -90,7 +90,12 @@ public final class Successors {
     boolean unusedAdded = ledger.addJob(row);
     ledger.submitter(before.runId()).ifPresent(who -> ledger.keepSubmitter(runId, who));
     if (before.state() == JobState.PAUSED) {
-      ledger.setJobState(runId, JobState.PAUSED, before.reason());
+      ledger.setJobState(
+          runId,
+          JobState.PAUSED,
+          before
+              .reason()
+              .replace("job resume " + before.name() + "`", "job resume " + spec.name() + "`"));
     }
   }
 

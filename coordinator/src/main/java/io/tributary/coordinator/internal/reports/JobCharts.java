@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -71,6 +72,30 @@ final class JobCharts {
         .filter(first -> first != null && first.statistics() != null)
         .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
         .toList();
+  }
+
+  /** The result of a job of statistics, a row for each column. */
+  static Optional<Section> columnTable(List<RoundRecord> records) {
+    return records.stream()
+        .findFirst()
+        .map(RoundRecord::heldOut)
+        .map(RoundRecord.HeldOut::statistics)
+        .map(
+            all ->
+                new Sheet.Table(
+                    "Columns",
+                    List.of("column", "count", "missing", "mean", "standard deviation", "as of"),
+                    all.columns().stream()
+                        .map(
+                            column ->
+                                Sheet.row(
+                                    column.name(),
+                                    column.count(),
+                                    column.gaps(),
+                                    column.mean(),
+                                    column.deviation(),
+                                    column.date()))
+                        .toList()));
   }
 
   private List<Section> charts(List<RoundRecord> records) {

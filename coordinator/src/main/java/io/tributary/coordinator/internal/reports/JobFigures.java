@@ -5,11 +5,11 @@ import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
 import io.tributary.common.analysis.report.ScoreSections;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
@@ -26,9 +26,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The figures and sentences that a job's live page and its report share. */
@@ -51,46 +49,15 @@ public final class JobFigures {
                 usage("there is no job " + OneLine.of(name) + ": `tributary job list` shows all"));
   }
 
-  /** The sites to which a job is limited; empty if it asks all. */
-  static List<String> namedSites(JobSpec job) {
-    List<String> named =
-        job.sites() == null && job.analysis() != null ? job.analysis().sites() : job.sites();
-    return named == null ? List.of() : named;
-  }
-
   Section yaml() {
-    if (job.analysis() != null) { // its keys of training are placeholders
-      Map<String, Object> keys =
-          new TreeMap<>(
-              Map.of(
-                  "name",
-                  job.name(),
-                  "analysis",
-                  job.analysis(),
-                  "round",
-                  job.round(),
-                  "seed",
-                  job.seed()));
-      if (job.privacy() != null) {
-        keys.put("privacy", job.privacy());
-      }
-      keys.put("purpose", job.purpose());
-      keys.put("reference", job.reference());
-      keys.put("dataset", job.dataset());
-      keys.put("sites", job.sites());
-      keys.values().removeIf(Objects::isNull);
-      return new Sheet.Text("The job", ConfigReader.toYaml(keys));
-    }
-    return new Sheet.Text("The job, with all defaults", ConfigReader.toYaml(job));
+    return new Sheet.Text(
+        job.analysis() != null ? "The job" : "The job, with all defaults", JobYaml.forReading(job));
   }
 
   Cell state(String state, int round, String reason) {
     boolean planned = job.analysis() == null; // an analysis has only an upper bound
     return new Cell(
-        "Round "
-            + round
-            + (planned ? " of " + job.rounds() : "")
-            + ", "
+        (job.rounds() == 0 ? "" : "Round " + round + (planned ? " of " + job.rounds() : "") + ", ")
             + (reason == null || reason.isEmpty()
                 ? state
                 : reason.startsWith(state) ? reason : state + ": " + reason),
@@ -111,6 +78,9 @@ public final class JobFigures {
   Map<String, Cell> results(Optional<RoundRecord> kept) {
     if (job.analysis() != null) {
       return facts("analysis", job.analysis().method());
+    }
+    if (job.asksStatistics()) {
+      return facts("result", "statistics");
     }
     Optional<Scores> scores = kept.map(record -> record.heldOut().scores());
     return facts(
@@ -243,7 +213,9 @@ public final class JobFigures {
                         Cell.of(record.outcome(), look(record.outcome())),
                         updates(record),
                         record.sites().size(),
-                        record.heldOut() == null ? null : record.heldOut().loss(),
+                        record.heldOut() == null || job.asksStatistics()
+                            ? null
+                            : record.heldOut().loss(),
                         score(record),
                         Optional.ofNullable(record.heldOut())
                             .map(RoundRecord.HeldOut::scores)

@@ -93,6 +93,7 @@ public final class LiveSheet {
     List<Section> sections = new ArrayList<>(List.of(head(view, status, wait.isPresent())));
     wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
     sections.addAll(conclusion(view));
+    JobCharts.columnTable(history).ifPresent(sections::add);
     List<Section> curves = history.isEmpty() ? List.of() : drawn;
     curves.stream().limit(1).forEach(sections::add);
     sections.add(sites(view, status, all, words)); // the page puts the downloads before it
@@ -135,7 +136,7 @@ public final class LiveSheet {
 
   private Section sites(
       JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
-    List<String> named = JobFigures.namedSites(job);
+    List<String> named = job.namedSites();
     SortedMap<String, Sites.LastWord> own = new TreeMap<>(words);
     if (!named.isEmpty()) {
       own.keySet().retainAll(Set.copyOf(named));

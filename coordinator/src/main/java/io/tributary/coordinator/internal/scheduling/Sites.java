@@ -376,7 +376,11 @@ public final class Sites {
         reminders.of(site).forEach(releases -> connected.send(site, releases));
       }
       for (Envelope entry : closed.newestEntries()) { // before a job's end, which may end a site
-        boolean unusedSent = connected.send(site, entry);
+        List<String> named =
+            ledger.job(entry.getLogEntries().getRunId()).orElseThrow().spec().namedSites();
+        if (named.isEmpty() || named.contains(site.value())) {
+          boolean unusedSent = connected.send(site, entry);
+        }
       }
       if (jobs.count() == 0) { // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
