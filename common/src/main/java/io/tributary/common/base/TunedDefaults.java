@@ -59,6 +59,7 @@ public final class TunedDefaults {
   static void fillIn(ObjectNode job, TransformerConfig pretrained, @Nullable List<String> classes) {
     boolean tags = pretrained.head().kind() == HeadRules.Kind.TOKEN_CLASSIFICATION;
     if (tags
+        && !job.path("model").hasNonNull("initial-weights")
         && !pretrained.base().classifier()
         && classes != null
         && classes.contains(Tag.OUTSIDE)) {

@@ -144,6 +144,14 @@ public final class UnresolvedJob {
     return statedHead.pooling();
   }
 
+  /**
+   * Whether it says {@code model.initial-weights}. Those may be of an earlier release, so no newer
+   * default may change its tensors.
+   */
+  public boolean startsFromWeights() {
+    return keys.get("model").hasNonNull("initial-weights");
+  }
+
   private boolean leavesStepsOpen() {
     return !keys.path("local").hasNonNull("steps") && !keys.path("local").hasNonNull("epochs");
   }

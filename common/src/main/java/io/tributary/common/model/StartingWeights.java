@@ -131,6 +131,10 @@ public final class StartingWeights implements WeightStream, Closeable {
       if (wanted.base() != null
           && wanted.tuning().kind() == found.tuning().kind()) { // B means nothing beside another A
         requireEqual("tuning.freeze-a", wanted.tuning().freezesA(), found.tuning().freezesA());
+        requireEqual(
+            "tuning.tokens",
+            Objects.requireNonNullElse(wanted.tuning().tokens(), List.of()),
+            Objects.requireNonNullElse(found.tuning().tokens(), List.of()));
       }
       requireEqual("heads", wanted.heads(), found.heads());
       requireEqual("position.kind", wanted.position().kind(), found.position().kind());

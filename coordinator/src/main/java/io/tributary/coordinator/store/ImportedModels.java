@@ -75,6 +75,9 @@ public final class ImportedModels {
       ModelDirectory model = find(job);
       try {
         ModelConfig source = model.description().config();
+        if (job.model().base() != null) { // a key to state helps more than a missing tensor
+          StartingWeights.requireSameMeaning(job.modelConfig(), source);
+        }
         StartingWeights.requireFit(job.modelConfig().layout(), source.layout());
         StartingWeights.requireSameMeaning(job.modelConfig(), source);
         StartingWeights.requireSameOrder(classes, model.description().classes());

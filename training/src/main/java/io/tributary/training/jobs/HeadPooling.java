@@ -1,5 +1,6 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -45,6 +46,12 @@ final class HeadPooling {
           Pooling.FIRST);
 
   private HeadPooling() {}
+
+  static BaseImport forJob(BaseImport imported, UnresolvedJob job) {
+    boolean asReleased =
+        job.pooling() == null && job.startsFromWeights() && !imported.model().base().classifier();
+    return chosen(imported, asReleased ? Pooling.FAMILY : job.pooling());
+  }
 
   /** The model with its pooling. A trained head is replaced if the job states another one. */
   static BaseImport chosen(BaseImport imported, @Nullable Pooling stated) {

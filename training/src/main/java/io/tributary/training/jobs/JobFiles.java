@@ -99,7 +99,7 @@ public final class JobFiles {
     if (job == null) {
       return ConfigReader.readYamlText(yaml, JobSpec.class, source);
     }
-    BaseImport base = HeadPooling.chosen(bases.apply(job), job.pooling());
+    BaseImport base = HeadPooling.forJob(bases.apply(job), job);
     JobSpec resolved = job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
     return TrainedTokens.addTo(resolved, job);
   }

@@ -52,11 +52,13 @@ final class TrainedTokens {
             .tokens()
             .map(tokens -> ids(tokens, model, stated))
             .orElse(
-                tuning.kind() == TuningRules.Kind.LORA ? List.copyOf(frozen.keySet()) : List.of());
+                tuning.kind() == TuningRules.Kind.LORA && !stated.startsFromWeights()
+                    ? List.copyOf(frozen.keySet())
+                    : List.of());
     ids.forEach(frozen::remove);
     if (!frozen.isEmpty() && WARNED.add(model.base().digest() + frozen)) {
       LOG.warn(
-          "{} never learned the tokens {} of its chat format, and this job leaves them frozen, so answers may not end: choose model.tuning.kind lora, and leave out model.tuning.tokens",
+          "{} never learned the tokens {} of its chat format, and this job leaves them frozen, so answers may not end: choose model.tuning.kind lora, and name them in model.tuning.tokens",
           model.base(),
           OneLine.of(frozen.values().toString()));
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules.Pooling;
 import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.StartingWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.training.backend.BackendKind;
@@ -166,5 +167,15 @@ class HeadPoolingTest {
                     .hasMessageContaining(words));
     assertThatThrownBy(() -> model("m, head: {pooling: mean}", "data: {entities: [PER]}"))
         .hasMessageContaining("every token");
+  }
+
+  @Test
+  void initialWeightsKeepTheReleasedHeadAndAnotherPoolingIsRefused() {
+    String from = "m, initial-weights: " + "a".repeat(64);
+    assertThat(model(from, CLASSES)).isEqualTo(model("m, head: {pooling: family}", CLASSES));
+    assertThat(model(from, "data: {entities: [PER]}").head().prior()).isNull();
+    assertThatThrownBy(
+            () -> StartingWeights.requireSameMeaning(model(from, CLASSES), model("m", CLASSES)))
+        .hasMessageContaining("model.head.pooling is family but mean");
   }
 }
