@@ -307,7 +307,7 @@ public record Statistics(List<Summary> columns) {
         +
 """
 hidden: in a small cell, in a larger one that covers it, or with a value that the job does not name.
-        as of: a site repeats its first answer for a column, even if its rows have changed since.
+as of: a site repeats its first answer for a column, even if its rows have changed since.
 """;
   }
 }
