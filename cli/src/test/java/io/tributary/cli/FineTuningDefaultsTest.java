@@ -6,12 +6,18 @@ import static org.assertj.core.api.Assertions.within;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.FeedForwardRules;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.NormRules;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
+import io.tributary.training.export.ModelExport;
+import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.pretrained.TinyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,15 +30,31 @@ import org.junit.jupiter.api.io.TempDir;
 class FineTuningDefaultsTest {
   private static final String CLASSES = "data: {classes: [bad, good]}";
   private static final String DP_SGD = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}";
+  private static final TransformerConfig DECODER = new TransformerConfig(256, 16, 2, 4, 24, 160);
+
   private Workspace here;
 
   @BeforeEach
   void writeFiles(@TempDir Path directory) throws IOException {
     here = new Workspace(directory);
-    TinyCheckpoints.write("bert", directory.resolve("m"));
+    writeCheckpoint(
+        "m",
+        DECODER
+            .edit()
+            .stack(Stack.ENCODER)
+            .norm(NormRules.Kind.LAYER_NORM, NormRules.Place.AFTER)
+            .feedForward(FeedForwardRules.of(FeedForwardRules.Kind.GELU_ERF))
+            .head(HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true))
+            .build());
     here.write("m/1_Pooling/config.json", Json.of(Map.of("pooling_mode_mean_tokens", true)));
     here.writeReviews("sites/film.csv", "film");
     here.writeReviews("sites/meal.csv", "meal");
+  }
+
+  private void writeCheckpoint(String name, TransformerConfig config) throws IOException {
+    Path directory = here.directory().resolve(name);
+    ModelExport.plan("tiny", config, ModelExport.Format.SAFETENSORS, WeightType.F32, directory)
+        .write(InitialWeights.create(config.layout(), 1), directory);
   }
 
   private JobSpec job(String head, String more) throws IOException {
@@ -106,7 +128,7 @@ class FineTuningDefaultsTest {
 
   @Test
   void aLanguageModelTakesSmallStepsWithoutMomentum() throws IOException {
-    TinyCheckpoints.write("gpt2", here.directory().resolve("writer"));
+    writeCheckpoint("writer", DECODER);
     JobSpec job =
         JobFiles.read(here.write("job.yaml", "{name: a, rounds: 1, model: {from: writer}}"));
     assertThat(List.of(job.local().steps(), job.local().batchSize())).containsExactly(20, 2);
