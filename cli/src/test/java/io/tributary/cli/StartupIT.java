@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -88,5 +89,29 @@ class StartupIT {
         Files.copy(file, to.resolve(file.getFileName()), StandardCopyOption.COPY_ATTRIBUTES);
       }
     }
+  }
+
+  @Test
+  void aCoordinatorResolvesAStatedChatFormatWithoutTheEngine() throws Exception {
+    TinyChatModel.write(directory.resolve("tiny"), TinyChatModel.TEMPLATE);
+    Files.writeString(
+        directory.resolve("job.yaml"),
+        "{name: a, rounds: 1, model: {from: tiny, chat-format: plain}, round: {cohort: 2}}");
+    Files.writeString(
+        directory.resolve("fed.yaml"), "{listen: {port: 0}, home: home, tls: {directory: pki}}");
+    Process process =
+        new ProcessBuilder(
+                DISTRIBUTION + "/bin/tributary",
+                "coordinator",
+                "start",
+                "--config=fed.yaml",
+                "--job=job.yaml",
+                "--print-config")
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .start();
+    assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        .contains("chat-format:", "assistant:");
+    assertThat(process.waitFor()).isZero();
   }
 }
