@@ -210,4 +210,22 @@ class CompareTest extends ExampleFederation {
     change("north.yaml", "study:", "other:");
     assertThat(run(2, AT_SITE)).contains("datasets.study");
   }
+
+  @Test
+  void allRunsAreComparedOnTheTestSetToo() throws IOException {
+    TinyTask.CLASSES.write(new Workspace(directory), "");
+    JsonNode run = json(SIMULATE + "~sites --compare --test ~test.jsonl --out ~run");
+    JsonNode onTest = run.at("/comparison/onTest");
+    assertSame(onTest.at("/federated/loss"), run.path("testLoss"));
+    assertThat(onTest.at("/pooled/difference/loss/value").asDouble())
+        .isCloseTo(
+            run.path("testLoss").asDouble() - onTest.at("/pooled/loss").asDouble(), within(1e-5));
+    assertThat(directory.resolve("run/report.html"))
+        .content()
+        .contains("On the 30 texts of the test set");
+    Files.delete(directory.resolve("sites/south.jsonl"));
+    assertSame(
+        onTest.at("/alone/north/loss"),
+        json(SIMULATE + "~sites --test ~test.jsonl").path("testLoss"));
+  }
 }

@@ -44,6 +44,14 @@ class EvaluateTest extends ExampleFederation {
     String key = task.score.equals("loss") ? "accuracy" : task.score;
     assertSame(scores.path(key), run.path("testScores").path(key));
     assertThat(scores.path("records").asInt()).isEqualTo(30);
+    if (task == TinyTask.CLASSES) {
+      for (String exact : List.of("/auc", "/aucInterval/lower", "/aucInterval/upper", "/macroF1")) {
+        assertSame(scores.at(exact), run.at("/testScores" + exact));
+      }
+    }
+    if (task == TinyTask.NUMBERS) {
+      assertThat(scores.at("/constant/rmse").asDouble()).isCloseTo(4, within(1e-6));
+    }
     assertThat(scores.path("base").has(key)).isTrue();
     assertThat(scores.path("loss").asDouble())
         .isStrictlyBetween(
@@ -162,5 +170,54 @@ class EvaluateTest extends ExampleFederation {
     change("test.jsonl", "\"(y|PER)\"", "\"OTHER\"");
     assertThat(run(2, SIMULATE + "~sites --test ~test.jsonl")).contains("OTHER", "test.jsonl");
     assertThat(directory.resolve("run")).doesNotExist();
+  }
+
+  @Test
+  void anAbsentClassIsLeftOutAndCoarseRowsAreNoOverlap() throws IOException {
+    Workspace here = new Workspace(directory);
+    here.write("all.csv", "x,label\n" + "p,a\nq,b\nr,c\n".repeat(40));
+    here.write("test.csv", "x,label\n" + "p,a\np,a\np,a\nq,b\n".repeat(5));
+    here.write(
+        "job.yaml",
+        "{name: a, rounds: 1, model: {preset: logistic-regression}, round: {cohort: 2}, local: {steps: 30, learning-rate: 0.1}, data: {features: [{name: x, kind: category, values: [p, q, r]}], label: {name: label, classes: [a, b, c]}}}");
+    assertThat(run(0, SIMULATE + "~all.csv --sites 2 --test ~test.csv"))
+        .doesNotContain("also in the sites' data");
+    String evaluate = "evaluate --model ~run --data ~test.csv";
+    JsonNode scores = json(evaluate);
+    assertThat(List.of("macroF1", "f1", "precision", "recall"))
+        .allMatch(key -> scores.path(key).asDouble() == 1);
+    assertThat(run(0, evaluate))
+        .contains("left out of its scores: c.", "shares of the classes has a loss of 0.562");
+  }
+
+  @Test
+  void rowsThatTheSitesHaveTooAreCounted() throws IOException {
+    copy("patients");
+    List<String> lines = Files.readAllLines(directory.resolve("north.csv"));
+    Files.write(directory.resolve("some.csv"), lines.subList(0, 101));
+    assertThat(run(0, SIMULATE + "~some.csv --sites 2 --rounds 1 --test ~north.csv"))
+        .containsPattern("10\\d of its 300 rows are also in the sites' data");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CLASSES", "LABELS"})
+  void aFaultyTestSetOfTextsGetsAdviceThatCanBeFollowed(TinyTask task) throws IOException {
+    Workspace here = new Workspace(directory);
+    task.write(here, "");
+    here.write("other.csv", "body,kind\nhello,x\n");
+    assertThat(run(2, SIMULATE + "~sites --test ~other.csv"))
+        .contains("rename one of its columns")
+        .doesNotContain("--text");
+    here.write("test.jsonl", task.records(113, 143));
+    assertThat(run(0, SIMULATE + "~sites --rounds 1 --test ~test.jsonl"))
+        .contains("7 of its 30 texts are also in the sites' data");
+    change("test.jsonl", "\"y\"", "\"OTHER\"");
+    assertThat(run(2, "evaluate --model ~run --data ~test.jsonl"))
+        .contains("OTHER", "remove those records", "--config")
+        .doesNotContain("data.classes");
+    here.write("header.csv", "text,label\n");
+    assertThat(run(1, "evaluate --model ~run --data ~header.csv"))
+        .contains("at most a header")
+        .doesNotContain("with a dot");
   }
 }

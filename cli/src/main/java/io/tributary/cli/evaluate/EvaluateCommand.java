@@ -13,6 +13,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.scoring.FittedScores;
 import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.client.scoring.ScoringSet;
+import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.scoring.TestScores;
 import io.tributary.client.scoring.TestSets;
 import io.tributary.common.analysis.FittedModel;
@@ -111,9 +112,13 @@ final class EvaluateCommand extends Verb {
         config instanceof TextModelConfig || (text == null && label == null),
         "--text and --label are for texts, but the model reads a table or images: leave them out. A site's file, named by --config, can rename columns");
     TestScores scores =
-        config instanceof TextModelConfig
-            ? onTexts(asked)
-            : config instanceof TableConfig table ? onRows(asked, table) : ofAnalysis(asked);
+        TestAdvice.forTrainedModel(
+            () ->
+                config instanceof TextModelConfig
+                    ? onTexts(asked)
+                    : config instanceof TableConfig table
+                        ? onRows(asked, table)
+                        : ofAnalysis(asked));
     LiveLine.finish();
     Map<String, Object> json = scores.fields();
     if (!samples.isEmpty()) {

@@ -127,24 +127,19 @@ public final class Baseline {
         .sum();
   }
 
-  /**
-   * Trains, and scores the model on the validation records of each of these sites. Empty if
-   * training diverges.
-   */
+  /** Trains, and scores the model on each of these sets. Empty if training diverges. */
   public List<ScoredRecords> run(
-      TrainingEngine engine, float[] first, List<SiteSplit> scoredOn, ScoringProgress progress) {
+      TrainingEngine engine, float[] first, List<ScoringSet> scoredOn, ScoringProgress progress) {
     try {
-      List<ScoredRecords> scored =
-          score(engine, train(engine, first, progress), scoredOn, progress);
-      return scored.stream().allMatch(ScoredRecords::isFinite) ? scored : List.of();
+      return score(engine, train(engine, first, progress), scoredOn, progress);
     } catch (TrainingDivergedException e) {
       return List.of();
     }
   }
 
   private static List<ScoredRecords> score(
-      TrainingEngine engine, float[] weights, List<SiteSplit> on, ScoringProgress progress) {
-    return on.stream().map(site -> site.validation.score(engine, weights, progress)).toList();
+      TrainingEngine engine, float[] weights, List<ScoringSet> on, ScoringProgress progress) {
+    return on.stream().map(set -> set.score(engine, weights, progress)).toList();
   }
 
   private float[] train(TrainingEngine engine, float[] first, ScoringProgress progress) {
@@ -185,7 +180,8 @@ public final class Baseline {
   }
 
   private double loss(TrainingEngine engine, float[] weights, ScoringProgress progress) {
-    return ScoredRecords.join(score(engine, weights, sites, progress))
+    return ScoredRecords.join(
+            score(engine, weights, sites.stream().map(SiteSplit::validation).toList(), progress))
         .examples()
         .mapToDouble(ScoredExample::loss)
         .sum();

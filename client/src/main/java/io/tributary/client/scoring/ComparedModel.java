@@ -31,7 +31,7 @@ public record ComparedModel(
   /** Of what a {@link Baseline#run} gave on the same records. */
   public static ComparedModel baseline(
       long examples, List<ScoredRecords> parts, ScoredRecords federated) {
-    if (parts.isEmpty()) {
+    if (parts.isEmpty() || !parts.stream().allMatch(ScoredRecords::isFinite)) {
       return new ComparedModel(examples, Map.of(), Map.of());
     }
     ScoredRecords scored = ScoredRecords.join(parts);

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param alone by site
  * @param onOwnRecords the same models on their own site's validation records only; empty at a real
  *     site
+ * @param onTest the same models on a simulation's test set, if it has one
  */
 public record ModelComparison(
     JobSpec job,
@@ -35,11 +36,21 @@ public record ModelComparison(
     ComparedModel federated,
     @Nullable ComparedModel pooled,
     SortedMap<String, ComparedModel> alone,
-    SortedMap<String, ComparedModel> onOwnRecords) {
+    SortedMap<String, ComparedModel> onOwnRecords,
+    @Nullable ModelComparison onTest) {
   private static final int MAX_NAMED_SITES = 10;
 
   /** Its JSON. */
   public Map<String, Object> fields() {
+    Map<String, Object> json = scores();
+    if (onTest != null) {
+      json.put("onTest", onTest.scores());
+    }
+    json.put("conclusions", conclusions());
+    return json;
+  }
+
+  private Map<String, Object> scores() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("records", records);
     json.put("unit", unit);
@@ -53,24 +64,31 @@ public record ModelComparison(
         (site, model) ->
             Objects.requireNonNull(sites.get(site)).put("onOwnRecords", model.fields()));
     json.put("alone", pooled == null ? sites.get(alone.firstKey()) : sites);
-    json.put("conclusions", conclusions());
     return json;
   }
 
-  /** One table, and what follows from it. */
+  /** The tables, and what follows from them. */
   public String text() {
-    return new Sheet(List.of(table("Was it worth joining?", models()), prose())).terminal();
+    return new Sheet(tablesAndProse("Was it worth joining?")).terminal();
+  }
+
+  private List<Sheet.Section> tablesAndProse(String title) {
+    return onTest == null
+        ? List.of(table(title, models()), prose())
+        : List.of(
+            table(title, models()),
+            table(
+                "On the %d %s of the test set".formatted(onTest.records, onTest.unit),
+                onTest.models()),
+            prose());
   }
 
   /** The same for a report, with a plot of each score's differences. */
   public List<Sheet.Section> sections() {
     List<Sheet.Section> sections = new ArrayList<>();
     federated.scores().keySet().forEach(metric -> sections.add(plot(metric)));
-    sections.addAll(
-        List.of(
-            table("Comparison", models()),
-            prose(),
-            table("Sites alone on their own records", onOwnRecords)));
+    sections.addAll(tablesAndProse("Comparison"));
+    sections.add(table("Sites alone on their own records", onOwnRecords));
     return sections;
   }
 
@@ -164,12 +182,25 @@ public record ModelComparison(
       } else {
         lines.add(sentence(metric, pooled, "pooled training"));
         lines.add(
-            "By " + metric + " on each site's own records, joining is " + bySite(metric) + ".");
+            "By "
+                + metric
+                + " on each site's own records, joining is "
+                + bySite(metric, onOwnRecords)
+                + ".");
       }
     }
     lines.add(
         "All models are scored on the same %d validation %s, which no run trained on."
             .formatted(records, unit));
+    if (onTest != null) {
+      for (Metric metric : federated.scores().keySet()) {
+        lines.add(
+            sentence(
+                metric, Objects.requireNonNull(onTest.pooled), "pooled training on the test set"));
+        lines.add(
+            "By " + metric + " on the test set, joining is " + bySite(metric, onTest.alone) + ".");
+      }
+    }
     lines.add(
         records < Bootstrap.MIN_RECORDS
             ? "An interval needs at least %d records.".formatted(Bootstrap.MIN_RECORDS)
@@ -183,7 +214,9 @@ public record ModelComparison(
     }
     if (job.keep() == JobSpec.Keep.BEST) {
       lines.add(
-          "Each run kept its best round by its own validation records, which flatters its scores on them.");
+          job.evaluatesOnTest()
+              ? "The federation kept its best round by the test set, and each other run by its own validation records, which flatters their scores there."
+              : "Each run kept its best round by its own validation records, which flatters its scores on them.");
     }
     return lines;
   }
@@ -193,14 +226,12 @@ public record ModelComparison(
     if (difference == null) {
       return "There is no %s of %s, because it diverged.".formatted(metric, name);
     }
-    return difference.verdict() == Difference.Verdict.WITHIN_CHANCE
-        ? "By %s, the difference from %s is within chance.".formatted(metric, name)
-        : "By %s, the federated model is %s than %s.".formatted(metric, difference.verdict(), name);
+    return difference.sentence("the federated model", name);
   }
 
-  private String bySite(Metric metric) {
+  private String bySite(Metric metric, Map<String, ComparedModel> models) {
     Map<String, List<String>> sites = new TreeMap<>();
-    onOwnRecords.forEach(
+    models.forEach(
         (site, model) -> {
           Difference difference = model.differences().get(metric);
           sites

@@ -91,9 +91,10 @@ public final class SiteComparison {
                   split.site().value(),
                   ComparedModel.baseline(
                       alone.examples(),
-                      alone.run(engine, first, List.of(split), progress.of("alone")),
+                      alone.run(engine, first, List.of(split.validation()), progress.of("alone")),
                       scored))),
-          new TreeMap<>());
+          new TreeMap<>(),
+          null);
     } catch (TaskRefusedException e) {
       throw UserErrorException.refused("this site cannot train the job now: " + e.getMessage(), e);
     }

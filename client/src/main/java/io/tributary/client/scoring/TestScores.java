@@ -13,6 +13,7 @@ import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
 import io.tributary.training.scoring.TypeCounts;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -84,8 +85,14 @@ public final class TestScores {
     json.put("predictions", predictions());
     if (!types.isEmpty()) {
       json.put("classes", types);
+      json.put("absentClasses", absentClasses());
     }
     json.putAll(fields(model, scores));
+    if (classifies()) {
+      json.put("constant", Map.of(Metric.LOSS.key(), lossOfShares()));
+    } else if (model.objective() == Objective.REGRESSION) {
+      json.put("constant", Map.of(Metric.RMSE.key(), rmseOfMean()));
+    }
     if (base != null) {
       Map<String, Object> ofBase = fields(base.scored, baseScores);
       ofBase.put("description", base.description);
@@ -117,12 +124,41 @@ public final class TestScores {
 
   private List<Scores.OfClass> byClass(ScoredRecords scored) {
     List<Scores.OfClass> all = new ArrayList<>();
-    for (TypeCounts type : scored.counts(types.size())) {
-      all.add(
-          new Scores.OfClass(
-              types.get(all.size()), type.expected(), type.f1(), type.precision(), type.recall()));
+    List<TypeCounts> counts = scored.counts(types.size());
+    for (int i = 0; i < counts.size(); i++) {
+      TypeCounts type = counts.get(i);
+      if (type.occurs()) {
+        all.add(
+            new Scores.OfClass(
+                types.get(i), type.expected(), type.f1(), type.precision(), type.recall()));
+      }
     }
     return all;
+  }
+
+  private List<String> absentClasses() {
+    List<TypeCounts> counts = model.counts(types.size());
+    return IntStream.range(0, types.size())
+        .filter(i -> !counts.get(i).occurs())
+        .mapToObj(types::get)
+        .toList();
+  }
+
+  /** The loss of always answering the shares of the classes, which is their entropy. */
+  private double lossOfShares() {
+    double all = (double) predictions();
+    return byClass(model).stream()
+        .filter(each -> each.support() > 0)
+        .mapToDouble(each -> each.support() / all * Math.log(all / each.support()))
+        .sum();
+  }
+
+  private double rmseOfMean() {
+    double[] labels =
+        model.examples().mapToDouble(each -> ((ScoredExample.Value) each).label()).toArray();
+    double mean = Arrays.stream(labels).sum() / labels.length;
+    return Math.sqrt(
+        Arrays.stream(labels).map(label -> Math.pow(label - mean, 2)).sum() / labels.length);
   }
 
   /** The tables, and how to read them. */
@@ -171,14 +207,7 @@ public final class TestScores {
       lines.add("The base is " + base.description + ".");
     }
     for (Difference each : differences) {
-      lines.add(
-          "By %s, %s: %s."
-              .formatted(
-                  each.metric(),
-                  each.verdict() == Difference.Verdict.WITHIN_CHANCE
-                      ? "the difference from the base is within chance"
-                      : "the model is " + each.verdict() + " than the base",
-                  each.estimate().signed()));
+      lines.add(each.sentence("the model", "the base"));
     }
     switch (model.objective()) {
       case CLASSIFICATION -> {
@@ -189,6 +218,9 @@ public final class TestScores {
                 .formatted(
                     majority.name(),
                     Scores.shown((double) majority.support() / predictions(), null)));
+        lines.add(
+            "Always answering this data's shares of the classes has a loss of %s."
+                .formatted(Scores.shown(lossOfShares(), null)));
         lines.add(
             "F1, precision and recall are "
                 + (types.size() == 2
@@ -201,9 +233,21 @@ public final class TestScores {
               "F1, precision and recall count whole entities. Loss and accuracy count words.");
       case MULTI_LABEL ->
           lines.add("F1 counts labels. Accuracy counts the texts with all labels right.");
-      case REGRESSION -> lines.add("RMSE and MAE are in the label's unit.");
+      case REGRESSION ->
+          lines.add(
+              "RMSE and MAE are in the label's unit. Always answering this data's mean has an RMSE of %s."
+                  .formatted(new Estimate(rmseOfMean(), null).text()));
       default ->
           lines.add("Loss and accuracy are means over " + predictions() + " predicted tokens.");
+    }
+    List<String> absent = absentClasses();
+    if (!absent.isEmpty()) {
+      lines.add(
+          "Absent from both the data and the model's answers, and so left out of its scores: %s."
+              .formatted(
+                  absent.size() > MAX_SHOWN_CLASSES
+                      ? absent.size() + " classes"
+                      : String.join(", ", absent)));
     }
     if (Stream.concat(scores.values().stream(), baseScores.values().stream())
         .anyMatch(score -> score.interval() == null)) {

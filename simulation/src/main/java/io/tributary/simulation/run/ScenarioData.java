@@ -14,6 +14,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.scoring.ScoringSet;
+import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.scoring.TestSets;
 import io.tributary.client.train.ProgramFile;
 import io.tributary.common.job.JobSpec;
@@ -31,6 +32,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
@@ -39,6 +42,7 @@ final class ScenarioData {
   private final RunListener listener;
   private @Nullable Integer sites;
   private String partition;
+  private Function<SimulatedData, Optional<String>> testOverlap = any -> Optional.empty();
   private @Nullable Integer countedSites; // kept, because counting may read all texts
 
   ScenarioData(Scenario scenario, RunListener listener) {
@@ -137,17 +141,32 @@ final class ScenarioData {
 
   ScaledRows testRows(Path test, TableConfig model) {
     Table table = listener.read(scenario.reading.table(test, false));
+    testOverlap = dealt -> TestOverlap.ofRows(table, model, dealt);
     return TestSets.rows(table, model, "--test", listener::warning).assembled(model.inputs() + 1);
   }
 
   ScoringSet.OfTexts testTexts(Path test, JobSpec job) {
     SiteData texts =
-        TestSets.read(
-            job,
-            scenario.reading.texts(test, scenario.text, scenario.label),
-            null,
-            listener::warning);
+        TestAdvice.inSimulation(
+            () ->
+                TestSets.read(
+                    job,
+                    scenario.reading.texts(test, scenario.text, scenario.label),
+                    null,
+                    listener::warning));
+    testOverlap = dealt -> TestOverlap.ofTexts(texts.texts(), dealt);
     return TestSets.texts(job, texts, "--test " + test, listener::warning);
+  }
+
+  /** Warns if the test set that was read repeats the sites' data. */
+  void warnOfTestOverlap(SimulatedData dealt) {
+    testOverlap
+        .apply(dealt)
+        .ifPresent(
+            found ->
+                listener.warning(
+                    "--test %s: %s, so its scores may be too good: test on records that no site has"
+                        .formatted(scenario.test, found)));
   }
 
   /** Reads texts that are dealt by paragraphs: each file of the data, or the built-in ones. */

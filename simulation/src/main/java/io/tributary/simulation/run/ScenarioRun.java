@@ -1,16 +1,20 @@
 package io.tributary.simulation.run;
 
 import io.tributary.client.scoring.Baseline;
+import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.client.scoring.ScoringSet;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.Scores;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.JobReader;
@@ -31,14 +35,16 @@ import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
-import io.tributary.training.engine.Precision;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StoredJobs;
+import io.tributary.training.scoring.Estimate;
+import io.tributary.training.scoring.Metric;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -208,6 +214,7 @@ public final class ScenarioRun {
     }
 
     DataWarnings.ofSites(options, listener::warning);
+    data.warnOfTestOverlap(options.data());
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
     ModelDirectory model =
@@ -227,23 +234,49 @@ public final class ScenarioRun {
         refusals,
         warnings,
         scenario.compare && result.isCompleted()
-            ? BaselineRuns.compare(options, model, listener.scoring())
+            ? BaselineRuns.compare(
+                options,
+                model,
+                tested == null
+                    ? testTexts
+                    : ScoringSet.OfRows.all(model.description().table(), tested),
+                listener.scoring())
             : null);
   }
 
   private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, ScoringSet.OfTexts texts) {
-    try (TrainingEngine engine =
-        new TrainingEngine(scenario.threads, 1, Precision.of("--precision", scenario.precision))) {
-      Evaluation evaluation =
-          texts.evaluate(
-              engine, model.weights(model.description()), listener.scoring().of("--test"));
+    try (TrainingEngine engine = new TrainingEngine(scenario.threads, 1)) {
+      float[] weights = model.weights(model.description());
+      ScoringProgress progress = listener.scoring().of("--test");
+      Evaluation evaluation = texts.evaluate(engine, weights, progress);
       AnswerSums answers =
           texts.model().head().languageModel()
               ? new AnswerSums(List.of(evaluation.rightCount()), List.of())
               : evaluation.answers();
-      return new RunOutcome.OnTest(
-          evaluation.meanLoss(), answers.scores(job, evaluation.targetCount()));
+      Scores scores = answers.scores(job, evaluation.targetCount());
+      if (scores != null
+          && (job.objective() == Objective.CLASSIFICATION
+              || job.objective() == Objective.MULTI_LABEL)) {
+        scores =
+            asEvaluated(
+                scores,
+                texts
+                    .score(engine, weights, progress)
+                    .scores(texts.model().head().classes(), () -> {}));
+      }
+      return new RunOutcome.OnTest(evaluation.meanLoss(), scores);
     }
+  }
+
+  /** Takes the AUC and the macro-F1 that {@code evaluate} computes from single records. */
+  private static Scores asEvaluated(Scores summed, Map<Metric, Estimate> exact) {
+    Estimate auc = exact.get(Metric.AUC);
+    Estimate macroF1 = exact.get(Metric.MACRO_F1);
+    Map<String, @Nullable Object> fields = new HashMap<>(Json.fields(summed));
+    fields.put("auc", auc == null ? null : auc.value());
+    fields.put("aucInterval", auc == null ? null : auc.interval());
+    fields.put("macroF1", macroF1 == null ? null : macroF1.value());
+    return Json.MAPPER.convertValue(fields, Scores.class);
   }
 
   private static RunOutcome.OnTest onTest(

@@ -6,6 +6,7 @@ import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.ComparedModel;
 import io.tributary.client.scoring.ModelComparison;
 import io.tributary.client.scoring.ScoringProgress;
+import io.tributary.client.scoring.ScoringSet;
 import io.tributary.client.scoring.SiteSplit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -19,14 +20,16 @@ import io.tributary.training.scoring.ScoredRecords;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Trains each site of a completed simulation alone, and all their data pooled, and compares them
@@ -34,7 +37,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class BaselineRuns {
-  private record Alone(ComparedModel onAll, ComparedModel onOwn) {}
+  private record Run(
+      ComparedModel onAll, @Nullable ComparedModel onOwn, @Nullable ComparedModel onTest) {}
+
+  /** A test set, and the federated model's answers to it. */
+  private record Test(ScoringSet set, ScoredRecords federated) {}
 
   private final SimulationOptions options;
   private final JobSpec job;
@@ -80,17 +87,21 @@ public final class BaselineRuns {
 
   /** The result does not depend on the number of workers. */
   public static ModelComparison compare(
-      SimulationOptions options, ModelDirectory model, ScoringProgress progress)
+      SimulationOptions options,
+      ModelDirectory model,
+      @Nullable ScoringSet test,
+      ScoringProgress progress)
       throws IOException {
     progress.at("prepares the comparison", 0, 0);
     try (WorkerPool workers =
         new WorkerPool(
             options.workers(), options.threadsPerWorker(), options.products(), Long.MAX_VALUE)) {
-      return new BaselineRuns(options, workers, progress).compare(model);
+      return new BaselineRuns(options, workers, progress).compare(model, test);
     }
   }
 
-  private ModelComparison compare(ModelDirectory model) throws IOException {
+  private ModelComparison compare(ModelDirectory model, @Nullable ScoringSet testSet)
+      throws IOException {
     List<Long> examples =
         aggregated.values().stream()
             .map(
@@ -107,51 +118,104 @@ public final class BaselineRuns {
     float[] first = Baseline.firstWeights(job.modelConfig(), job.seed(), options.initialWeights());
 
     Baseline together = Baseline.pooled(job, sites, examples);
-    WorkerPool.Piece<ComparedModel> pooled =
+    Test test = testSet == null ? null : scoreTest(model, testSet);
+    List<ScoringSet> sets =
+        Stream.concat(
+                sites.stream().map(SiteSplit::validation), Stream.ofNullable(test).map(Test::set))
+            .toList();
+    WorkerPool.Piece<Run> pooling =
         submit(
             0,
             engine ->
-                ComparedModel.baseline(
-                    together.examples(),
-                    together.run(engine, first, sites, progress.of("pooled")),
-                    all));
-    List<WorkerPool.Piece<Alone>> runs =
-        IntStream.range(0, sites.size())
-            .mapToObj(i -> submit(i + 1, engine -> alone(engine, i, first, bySite)))
-            .toList();
+                compared(
+                    together,
+                    together.run(engine, first, sets, progress.of("pooled")),
+                    null,
+                    bySite,
+                    test));
+    List<WorkerPool.Piece<Run>> runs = new ArrayList<>();
+    for (SiteSplit site : sites) {
+      int index = runs.size();
+      Baseline alone = Baseline.alone(job, site, aggregated.size());
+      String name = "%s alone (%d of %d)".formatted(site.site(), index + 1, sites.size());
+      runs.add(
+          submit(
+              index + 1,
+              engine ->
+                  compared(
+                      alone,
+                      alone.run(engine, first, sets, progress.of(name)),
+                      index,
+                      bySite,
+                      test)));
+    }
+    Run pooled = take(pooling);
+    ModelComparison onTest =
+        test == null
+            ? null
+            : new ModelComparison(
+                job,
+                test.federated().records().size(),
+                test.set().unit(),
+                ComparedModel.federated(federated.examples(), test.federated()),
+                pooled.onTest(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                null);
     ModelComparison comparison =
         new ModelComparison(
             job,
             all.records().size(),
             sites.get(0).validation().unit(),
             federated,
-            take(pooled),
+            pooled.onAll(),
             new TreeMap<>(),
-            new TreeMap<>());
+            new TreeMap<>(),
+            onTest);
     for (int i = 0; i < sites.size(); i++) {
-      Alone run = take(runs.get(i));
-      comparison.alone().put(sites.get(i).site().value(), run.onAll());
-      comparison.onOwnRecords().put(sites.get(i).site().value(), run.onOwn());
+      Run run = take(runs.get(i));
+      String name = sites.get(i).site().value();
+      comparison.alone().put(name, run.onAll());
+      comparison.onOwnRecords().put(name, Objects.requireNonNull(run.onOwn()));
+      if (onTest != null) {
+        onTest.alone().put(name, Objects.requireNonNull(run.onTest()));
+      }
     }
     return comparison;
   }
 
-  private Alone alone(
-      TrainingEngine engine, int index, float[] first, List<ScoredRecords> federated) {
-    SiteSplit site = sites.get(index);
-    Baseline run = Baseline.alone(job, site, aggregated.size());
-    List<ScoredRecords> scored =
-        run.run(
-            engine,
-            first,
-            sites,
-            progress.of("%s alone (%d of %d)".formatted(site.site(), index + 1, sites.size())));
-    return new Alone(
-        ComparedModel.baseline(run.examples(), scored, ScoredRecords.join(federated)),
+  /**
+   * Compares one run with the federation.
+   *
+   * @param scored on each site's validation set, and then on the test set
+   * @param site the index of the site that trained alone; null for the pooled run
+   */
+  private Run compared(
+      Baseline run,
+      List<ScoredRecords> scored,
+      @Nullable Integer site,
+      List<ScoredRecords> federated,
+      @Nullable Test test) {
+    long examples = run.examples();
+    return new Run(
         ComparedModel.baseline(
-            run.examples(),
-            scored.isEmpty() ? scored : List.of(scored.get(index)),
-            federated.get(index)));
+            examples, scored.stream().limit(sites.size()).toList(), ScoredRecords.join(federated)),
+        site == null
+            ? null
+            : ComparedModel.baseline(
+                examples, scored.stream().skip(site).limit(1).toList(), federated.get(site)),
+        test == null
+            ? null
+            : ComparedModel.baseline(
+                examples, scored.stream().skip(sites.size()).toList(), test.federated()));
+  }
+
+  /** Null if the loss is not finite, as the simulation's line on the test set then shows. */
+  private @Nullable Test scoreTest(ModelDirectory model, ScoringSet set) {
+    float[] weights = model.weights(model.description());
+    ScoredRecords scored =
+        take(submit(0, engine -> set.score(engine, weights, progress.of("federated on --test"))));
+    return scored.isFinite() ? new Test(set, scored) : null;
   }
 
   /** A site with personal tensors, or with a model of its own, answers its records with that. */

@@ -9,14 +9,16 @@ import java.util.Map;
  * One model's score minus another's, on the same records.
  *
  * @param p of a two-sided paired permutation test
+ * @param negligible whether it is too small to matter, however certain it is
  */
-public record Difference(Metric metric, Estimate estimate, double p) {
+public record Difference(Metric metric, Estimate estimate, double p, boolean negligible) {
   private static final double SIGNIFICANCE = 0.05;
 
   /** How the first model does beside the second. */
   public enum Verdict {
     BETTER,
     WORSE,
+    NEGLIGIBLY_DIFFERENT,
     WITHIN_CHANCE;
 
     @Override
@@ -34,7 +36,21 @@ public record Difference(Metric metric, Estimate estimate, double p) {
     if (p >= SIGNIFICANCE || (interval != null && interval.lower() <= 0 && interval.upper() >= 0)) {
       return Verdict.WITHIN_CHANCE;
     }
+    if (negligible) {
+      return Verdict.NEGLIGIBLY_DIFFERENT;
+    }
     return (estimate.value() < 0) == metric.lowerIsBetter() ? Verdict.BETTER : Verdict.WORSE;
+  }
+
+  /** The verdict and the size, with these names for the two models. */
+  public String sentence(String first, String second) {
+    String verdict =
+        switch (verdict()) {
+          case WITHIN_CHANCE -> "the difference from " + second + " is within chance";
+          case NEGLIGIBLY_DIFFERENT -> "the difference from " + second + " is negligible";
+          case BETTER, WORSE -> first + " is " + verdict() + " than " + second;
+        };
+    return "By %s, %s: %s.".formatted(metric, verdict, estimate.signed());
   }
 
   public String pText() {

@@ -15,6 +15,8 @@ final class RatioScore {
   /** Differences that agree within this share of the score are ties: float32 rounds as much. */
   private static final double ROUNDING = 1e-5;
 
+  private static final double NEGLIGIBLE = 0.001;
+
   private final Metric metric;
   private final double[] numerators;
   private final double[] denominators;
@@ -84,7 +86,8 @@ final class RatioScore {
             .get(metric));
   }
 
-  Difference minus(RatioScore other) {
+  /** If the score has the label's unit, only a share of it is negligible, and no fixed amount. */
+  Difference minus(RatioScore other, boolean hasUnit) {
     Estimate estimate = resampled(weights -> weighted(weights) - other.weighted(weights));
     SplittableRandom random = new SplittableRandom(1);
     double score = of(Arrays.stream(numerators).sum(), Arrays.stream(denominators).sum());
@@ -93,7 +96,11 @@ final class RatioScore {
     for (int i = 0; i < PERMUTATIONS; i++) {
       asLarge += Math.abs(permuted(other, random)) >= observed ? 1 : 0;
     }
-    return new Difference(metric, estimate, asLarge / (PERMUTATIONS + 1.0));
+    return new Difference(
+        metric,
+        estimate,
+        asLarge / (PERMUTATIONS + 1.0),
+        Math.abs(estimate.value()) < NEGLIGIBLE * (hasUnit ? score : Math.max(1, score)));
   }
 
   /**

@@ -52,7 +52,8 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
     if (other.records.size() != records.size()) {
       throw new IllegalArgumentException("the models were scored on different records");
     }
-    return new RatioScore(metric, records).minus(new RatioScore(metric, other.records));
+    return new RatioScore(metric, records)
+        .minus(new RatioScore(metric, other.records), objective == Objective.REGRESSION);
   }
 
   /**

@@ -5,6 +5,11 @@ package io.tributary.training.scoring;
  * 0.
  */
 public record TypeCounts(long expected, long predicted, long both) {
+  /** Whether it is among the right answers or among the model's. */
+  public boolean occurs() {
+    return expected + predicted > 0;
+  }
+
   public double precision() {
     return (double) both / Math.max(1, predicted);
   }

@@ -90,19 +90,12 @@ final class WeightedScores {
   private Map<Metric, Double> ofTypes(int[] weights) {
     List<TypeCounts> all = counts(weights);
     Map<Metric, Double> scores = new EnumMap<>(Metric.class);
-    // seqeval averages over the types that occur, scikit-learn over all classes.
+    // As in scikit-learn and seqeval, a type that is neither expected nor predicted has no score.
     scores.put(
-        Metric.MACRO_F1,
-        mean(
-            all.stream()
-                .filter(
-                    type ->
-                        objective != Objective.TOKEN_CLASSIFICATION
-                            || type.expected() + type.predicted() > 0)
-                .mapToDouble(TypeCounts::f1)));
+        Metric.MACRO_F1, mean(all.stream().filter(TypeCounts::occurs).mapToDouble(TypeCounts::f1)));
     List<TypeCounts> averaged;
     if (objective == Objective.CLASSIFICATION) {
-      averaged = types == 2 ? all.subList(1, 2) : all;
+      averaged = all.stream().skip(types == 2 ? 1 : 0).filter(TypeCounts::occurs).toList();
       scores.put(
           Metric.BALANCED_ACCURACY,
           mean(all.stream().filter(type -> type.expected() > 0).mapToDouble(TypeCounts::recall)));

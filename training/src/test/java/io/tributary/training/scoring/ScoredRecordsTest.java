@@ -160,4 +160,23 @@ class ScoredRecordsTest {
     assertThat(model.apply(2).minus(model.apply(2.01), Metric.LOSS).verdict())
         .isEqualTo(Difference.Verdict.BETTER);
   }
+
+  @Test
+  void aCertainButTinyDifferenceIsNegligibleUnlessTheLabelsAreTinyToo() {
+    DoubleFunction<ScoredRecords> tokens =
+        loss ->
+            new ScoredRecords(
+                Objective.LANGUAGE_MODEL,
+                Collections.nCopies(50, List.of(new ScoredExample.Tokens(loss, 1, 1))));
+    assertThat(
+            tokens.apply(0.0002).minus(tokens.apply(0), Metric.LOSS).sentence("one", "the other"))
+        .isEqualTo("By loss, the difference from the other is negligible: +0.00020.");
+    DoubleFunction<ScoredRecords> numbers =
+        error ->
+            new ScoredRecords(
+                Objective.REGRESSION,
+                Collections.nCopies(50, List.of(new ScoredExample.Value(error * error, 0, error))));
+    assertThat(numbers.apply(0.0002).minus(numbers.apply(0.0001), Metric.RMSE).verdict())
+        .isEqualTo(Difference.Verdict.WORSE);
+  }
 }
