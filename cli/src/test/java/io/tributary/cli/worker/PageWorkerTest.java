@@ -44,7 +44,7 @@ class PageWorkerTest {
     TinyAssistant.write("llama", directory);
     return model(
         JobFiles.fromYaml(
-            "name: a\nrounds: 1\nmodel: {from: llama}\n" + moreKeys, directory, "the job"));
+            "name: a\nrounds: 1\nmodel:\n  from: llama\n" + moreKeys, directory, "the job"));
   }
 
   private static Object result(Order order, Path place) {
@@ -91,7 +91,8 @@ class PageWorkerTest {
   void entitiesArePartsOfTheText() throws IOException {
     assertThat(
             answer(
-                    tuned("data: {entities: [DRUG]}"),
+                    // Without a prior, an untrained tagger finds entities.
+                    tuned("  head: {prior: []}\ndata: {entities: [DRUG]}"),
                     Trial.Kind.ENTITIES,
                     Map.of("text", "a b c x y z 1 2 3"))
                 .scores())

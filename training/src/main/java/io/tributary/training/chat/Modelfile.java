@@ -1,6 +1,7 @@
 package io.tributary.training.chat;
 
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.ChatFormat.Turn;
 import io.tributary.common.model.TextModelConfig;
@@ -67,7 +68,9 @@ public final class Modelfile {
         + ChatFormats.endOfTurn(format, files.tokenizer().added())
             .map(Map.Entry::getValue)
             .filter(
-                token -> token.matches("[^\"\\p{Cntrl}]+")) // the GGUF file names the others too
+                token ->
+                    !token.contains("\"")
+                        && OneLine.of(token).equals(token)) // the GGUF file names the others too
             .map(token -> "PARAMETER stop \"" + token + "\"\n")
             .orElse("");
   }
