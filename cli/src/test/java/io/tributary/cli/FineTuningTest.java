@@ -248,6 +248,8 @@ class FineTuningTest extends ExampleFederation {
 
     assertThat(submit("first", FED).isCompleted()).isFalse();
     assertThat(run(0, "job show first" + FED)).containsPattern("south.*policy.models");
+    assertThat(directory.resolve("north-home/bases")).doesNotExist();
+    run(0, "job clone first --name alone --wait --set round.cohort=1 --set round.quorum=1" + FED);
     assertThat(base.in(directory.resolve("north-home/bases"))).exists();
     assertThat(directory.resolve("south-home/bases")).doesNotExist();
   }

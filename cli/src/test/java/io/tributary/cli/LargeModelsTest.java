@@ -202,7 +202,7 @@ class LargeModelsTest extends ExampleFederation {
             Map.of());
     JobSpec small =
         JobFiles.fromYaml(
-            "{name: large, rounds: 1, model: {from: model, tuning: {kind: head-only}}, data: {classes: [visit, bill]}, round: {cohort: 1, max-attempts: 1}}",
+            "{name: large, rounds: 1, model: {from: model, tuning: {kind: head-only}}, data: {classes: [visit, bill]}, sites: [north]}",
             directory,
             "the job");
     JobSpec giant =
