@@ -34,6 +34,19 @@ final class RemoteAnswers {
   private static final List<String> NEWER_SCORES =
       List.of("accuracyInterval", "aucInterval", "majorityP", "calibration");
 
+  /** All that b3dad301 knows of a job in a list. */
+  private static final List<String> JOB_KEYS =
+      List.of(
+          "job",
+          "runId",
+          "state",
+          "reason",
+          "round",
+          "rounds",
+          "modelDigest",
+          "modelDirectory",
+          "submittedAt");
+
   private RemoteAnswers() {}
 
   static Answer fitted(boolean strictReader, Answer answer) throws IOException {
@@ -48,10 +61,10 @@ final class RemoteAnswers {
         changed = true;
       }
     }
-    for (JsonNode job : strictReader ? body.findParents("roundsAtMost") : List.<JsonNode>of()) {
-      if (job instanceof ObjectNode record && record.get("roundsAtMost").isBoolean()) {
-        record.remove("roundsAtMost");
-        changed = true;
+    for (JsonNode job : strictReader ? body.findParents("submittedAt") : List.<JsonNode>of()) {
+      if (job instanceof ObjectNode record && record.path("runId").isTextual()) {
+        int before = record.size();
+        changed |= record.retain(JOB_KEYS).size() < before;
       }
     }
     return changed ? Answer.of(answer.code(), body) : answer;

@@ -25,10 +25,26 @@ class RemoteAnswersTest {
   }
 
   @Test
-  void aStrictReaderIsNotToldThatRoundsAreABound() throws Exception {
+  void aStrictReaderGetsOnlyTheKeysOfAJobThatItKnows() throws Exception {
     Answer answer =
         Answer.of(
-            200, List.of(new JobView("a", "a.0", "queued", null, 0, 40, null, null, "", true)));
+            200,
+            List.of(
+                new JobView(
+                    "a",
+                    "a.0",
+                    "queued",
+                    null,
+                    0,
+                    40,
+                    null,
+                    null,
+                    "",
+                    true,
+                    "ada",
+                    List.of("north"),
+                    Map.of("south", "away"),
+                    true)));
     assertThat(RemoteAnswers.fitted(true, answer).body())
         .isEqualTo(
             Answer.of(200, List.of(new JobView("a", "a.0", "queued", null, 0, 40, null, null, "")))
