@@ -437,7 +437,7 @@ final class RoundDriver extends Phase {
             attempt.attempt(),
             attempt.reason());
         history.aborted(plan.round(), model.digest(), attempt);
-        if (pausing == null && !machine.excuses(attempt.attempt(), attempt.tasks())) {
+        if (pausing == null && !machine.hasLostSite(attempt.attempt(), attempt.tasks())) {
           pausing =
               history.frozen().pauseAfter(plan.round(), ++abortedAttempts, attempt).orElse(null);
         }

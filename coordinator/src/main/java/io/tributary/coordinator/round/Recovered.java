@@ -54,10 +54,11 @@ public record Recovered(
         (site, task) -> late.contains(site) ? task.with(new SiteState.Uploading(0, 0)) : task);
   }
 
-  Roster roster(SortedSet<SiteName> connected, RoundPlan plan) {
+  Roster roster(SortedSet<SiteName> connected, RoundPlan plan, int excused) {
     SiteTasks counting = counting(plan.cohort());
     return new Roster(
         attempt,
+        excused,
         connected,
         counting.where(SiteTask::isDurable),
         stage == Stage.ABORTED ? excluded.with(counting.where(SiteTask::isExcluding)) : excluded,

@@ -84,7 +84,7 @@ public final class RoundMachine {
     this(plan, false);
   }
 
-  /** The same; if it outlasts lost sites, an attempt that has lost one is not the last. */
+  /** The same; if it outlasts lost sites, an attempt that has lost one does not count. */
   public RoundMachine(RoundPlan plan, boolean outlastsLostSites) {
     this.plan = plan;
     this.outlastsLostSites = outlastsLostSites;
@@ -95,6 +95,7 @@ public final class RoundMachine {
     return new Selecting(
         new Roster(
             1,
+            0,
             Collections.emptySortedSet(),
             SiteTasks.EMPTY,
             SiteTasks.EMPTY,
@@ -129,15 +130,24 @@ public final class RoundMachine {
           case CLOSED -> refold(nowMillis, connected, known, effects);
           case ABORTED ->
               new Aborted(
-                  known.roster(connected, plan), known.reason(), false, nowMillis, known.tasks());
+                  roster(known, connected), known.reason(), false, nowMillis, known.tasks());
         };
     wakeAt(next).ifPresent(wake -> effects.add(new RoundEffect.WakeAt(wake)));
     return new Step<>(next, effects);
   }
 
+  /**
+   * The ledger does not say why earlier attempts failed, so the job gets the benefit of the doubt.
+   */
+  private Roster roster(Recovered known, SortedSet<SiteName> connected) {
+    int ended = known.stage() == Recovered.Stage.ABORTED ? known.attempt() : known.attempt() - 1;
+    return known.roster(
+        connected, plan, outlastsLostSites && ended < MAX_ATTEMPTS_WITH_LOST_SITES ? ended : 0);
+  }
+
   private RoundState reopen(
       long now, SortedSet<SiteName> connected, Recovered known, List<RoundEffect> effects) {
-    Roster roster = known.roster(connected, plan);
+    Roster roster = roster(known, connected);
     SiteTasks tasks =
         known
             .counting(plan.cohort())
@@ -159,7 +169,7 @@ public final class RoundMachine {
 
   private RoundState refold(
       long now, SortedSet<SiteName> connected, Recovered known, List<RoundEffect> effects) {
-    Roster roster = known.roster(connected, plan);
+    Roster roster = roster(known, connected);
     List<Contribution> contributions = contributions(known.tasks());
     if (plan.masks().isPresent()) {
       effects.add(new RoundEffect.Open(contributions));
@@ -168,7 +178,7 @@ public final class RoundMachine {
     }
     if (contributions.size() < plan.quorum()) { // its operator took damaged updates out
       String reason = "only " + contributions.size() + " updates are left of those that closed it";
-      boolean last = known.attempt() >= plan.maxAttempts();
+      boolean last = known.attempt() - roster.excused() >= plan.maxAttempts();
       return abort(roster, now, reason, last, known.tasks(), effects);
     }
     effects.add(new RoundEffect.Fold(known.attempt(), contributions));
@@ -402,24 +412,36 @@ public final class RoundMachine {
     closing += " with " + durable + (durable == 1 ? " update" : " updates");
     if (durable < plan.quorum()) {
       String reason = closing + " of a quorum of " + plan.quorum();
-      return abort(next, now, reason, isLast(roster, tasks), tasks, effects);
+      Roster counted = excuses(roster.attempt(), tasks) ? next.excusing() : next;
+      return abort(counted, now, reason, isLast(roster, tasks), tasks, effects);
     }
     return close(next, now, closing, tasks, effects);
   }
 
   /** An attempt in which a site declined does not count, unless that site was asked again. */
   private boolean isLast(Roster roster, SiteTasks tasks) {
+    if (outlastsLostSites) {
+      return roster.attempt() - roster.excused() >= plan.maxAttempts()
+          && !excuses(roster.attempt(), tasks);
+    }
     long declined =
         roster.known(tasks).values().stream()
             .filter(SiteTask::isDeclined)
             .map(SiteTask::attempt)
             .distinct()
             .count();
-    return roster.attempt() - declined >= plan.maxAttempts() && !excuses(roster.attempt(), tasks);
+    return roster.attempt() - declined >= plan.maxAttempts();
+  }
+
+  private boolean excuses(int attempt, SiteTasks tasks) {
+    return hasLostSite(attempt, tasks)
+        || (outlastsLostSites
+            && attempt < MAX_ATTEMPTS_WITH_LOST_SITES
+            && tasks.values().stream().anyMatch(SiteTask::isDeclined));
   }
 
   /** Whether an attempt without a quorum is repeated in any case, because it has lost a site. */
-  public boolean excuses(int attempt, SiteTasks tasks) {
+  public boolean hasLostSite(int attempt, SiteTasks tasks) {
     return outlastsLostSites
         && attempt < MAX_ATTEMPTS_WITH_LOST_SITES
         && tasks.values().stream()
@@ -457,7 +479,7 @@ public final class RoundMachine {
     }
     if (event instanceof RoundEvent.AggregationFailed failed
         && failed.attempt() == state.attempt()) {
-      boolean last = state.stopping() || state.attempt() >= plan.maxAttempts();
+      boolean last = state.stopping() || state.attempt() - roster.excused() >= plan.maxAttempts();
       return abort(roster, event.nowMillis(), failed.reason(), last, state.tasks(), effects);
     }
     if (event.nowMillis() - state.sinceMillis() >= plan.aggregationLimitMillis()) {
@@ -561,6 +583,7 @@ public final class RoundMachine {
     Roster next =
         new Roster(
             roster.attempt(),
+            roster.excused(),
             roster.connected(),
             tasks.where(SiteTask::isDurable),
             roster.excluded().with(tasks.where(SiteTask::isExcluding)),

@@ -30,6 +30,7 @@ public sealed interface RoundState extends PhaseState {
    * Who is there, and what earlier attempts left behind.
    *
    * @param attempt from 1
+   * @param excused how many earlier attempts do not count, because a site was lost or declined
    * @param connected sites connected now
    * @param retained durable updates of earlier attempts: they count in this one
    * @param excluded sites that refused or whose update failed a check in an earlier attempt, with
@@ -38,6 +39,7 @@ public sealed interface RoundState extends PhaseState {
    */
   record Roster(
       int attempt,
+      int excused,
       SortedSet<SiteName> connected,
       SiteTasks retained,
       SiteTasks excluded,
@@ -60,7 +62,7 @@ public sealed interface RoundState extends PhaseState {
     Roster distrusting(Set<SiteName> stalled) {
       Set<SiteName> all = new HashSet<>(unresponsive);
       all.addAll(stalled);
-      return new Roster(attempt, connected, retained, excluded, all);
+      return new Roster(attempt, excused, connected, retained, excluded, all);
     }
 
     /** The tasks of this attempt, and those of the excluded sites: what the ledger keeps. */
@@ -88,16 +90,21 @@ public sealed interface RoundState extends PhaseState {
       }
       Map<SiteName, SiteTask> others = new HashMap<>(excluded);
       others.remove(site);
-      return new Roster(attempt, connected, retained, SiteTasks.of(others), unresponsive);
+      return new Roster(attempt, excused, connected, retained, SiteTasks.of(others), unresponsive);
+    }
+
+    /** The same, but that this attempt does not count. */
+    Roster excusing() {
+      return new Roster(attempt, excused + 1, connected, retained, excluded, unresponsive);
     }
 
     Roster nextAttempt() {
-      return new Roster(attempt + 1, connected, retained, excluded, unresponsive);
+      return new Roster(attempt + 1, excused, connected, retained, excluded, unresponsive);
     }
 
     /** The same with these sites there. */
     Roster connectedTo(SortedSet<SiteName> sites) {
-      return new Roster(attempt, sites, retained, excluded, unresponsive);
+      return new Roster(attempt, excused, sites, retained, excluded, unresponsive);
     }
 
     /** The same after an event, by which a site may have come or gone. */
