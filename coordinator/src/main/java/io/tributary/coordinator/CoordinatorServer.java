@@ -222,7 +222,9 @@ public final class CoordinatorServer implements AutoCloseable {
   /** A site that knows more than the ledger is told nothing of any job. */
   private CompletableFuture<WireListener> admit(Caller caller, RestoreGuard restores) {
     Optional<UserErrorException> restored = restores.objection(caller);
-    if (restored.isEmpty()) {
+    if (restored.isEmpty() && !caller.capabilities().contains(Caller.PRIVATE_RELEASES)) {
+      return core.admit(caller); // so old a site shows no evidence, and cannot confirm a backup
+    } else if (restored.isEmpty()) {
       return core.admit(caller)
           .thenCompose(
               listener -> core.servedJobs().confirmedBy(caller.site()).thenApply(any -> listener));

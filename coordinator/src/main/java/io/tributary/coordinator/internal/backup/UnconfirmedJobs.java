@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.backup;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -12,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +55,7 @@ public final class UnconfirmedJobs {
         if (job.state() != JobState.PAUSED) {
           List<String> sites = witnesses(job);
           String reason =
-              "restored from a backup: it goes on when %s has connected"
+              "restored from a backup: it goes on when %s has connected and confirmed the backup, or by `tributary job resume`"
                   .formatted(
                       sites.isEmpty()
                           ? "a site"
@@ -105,8 +105,8 @@ public final class UnconfirmedJobs {
   }
 
   /**
-   * The sites of its newest round, or else those that it names. If there are none, any site will
-   * do.
+   * The sites of its newest round, or else those that have accepted it, or else those that it
+   * names. If there are none, any site will do.
    */
   private List<String> witnesses(JobRow job) {
     int round = ledger.head(job.runId()).map(ModelRow::round).orElse(0);
@@ -114,7 +114,15 @@ public final class UnconfirmedJobs {
         .attempt(job.runId(), round + 1)
         .or(() -> ledger.attempt(job.runId(), round))
         .map(attempt -> attempt.tasks().stream().map(task -> task.site().value()).toList())
-        .orElseGet(() -> Objects.requireNonNullElse(job.spec().sites(), List.of()));
+        .orElseGet(
+            () -> {
+              List<String> accepted =
+                  ledger.answers(job.runId()).stream()
+                      .filter(answer -> answer.kind() == AnswerRow.Kind.ACCEPTED)
+                      .map(answer -> answer.site().value())
+                      .toList();
+              return accepted.isEmpty() ? job.spec().namedSites() : accepted;
+            });
   }
 
   private Path mark(JobRow job) {
