@@ -59,15 +59,16 @@ class ConsortiumIT extends ExampleFederation {
 
     submit("counts", STATISTICS, "age", ALL);
     submit("mistyped", TRAINING, "aeg", ALL);
-    submit("killed", TRAINING, "age", ALL);
+    submit("killed", lasting(TRAINING), "age", ALL);
     awaitJob("killed", job -> job.round() >= 1);
-    kill("coordinator");
     kill("e");
+    kill("coordinator");
+    assertThat(awaitJob("killed", job -> true).state()).isEqualTo("running");
     startCoordinator();
     startSites("e");
     awaitEnd("killed");
 
-    submit("absent", MASKED, "age", ALL);
+    submit("absent", lasting(MASKED), "age", ALL);
     awaitJob("absent", job -> job.round() >= 1);
     kill("f");
     submit("odds", ANALYSIS, "age", ALL);
@@ -77,6 +78,7 @@ class ConsortiumIT extends ExampleFederation {
     submit("no-site", STATISTICS, "age", "sites: [a, z]");
     submit("labs-masked", MASKED, "crp", LABS + "sites: [a, b, c]");
     awaitEnd("labs-masked");
+    assertThat(awaitJob("absent", job -> true).state()).isEqualTo("running");
     assertThat(awaitJob("odds", job -> true).reason()).isEqualTo("waits for f: not connected");
 
     run(0, "coordinator backup --out ~elsewhere --config ~" + config);
@@ -127,6 +129,11 @@ class ConsortiumIT extends ExampleFederation {
     for (String site : SITES) {
       run(0, "client receipts verify --config ~" + site + ".yaml");
     }
+  }
+
+  /** Long enough to be killed in its middle. */
+  private static String lasting(String kind) {
+    return kind.replace("rounds: 6", "rounds: 30");
   }
 
   private void writeFederation() throws IOException {

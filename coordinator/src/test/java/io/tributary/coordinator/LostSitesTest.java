@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.tributary.certs.CertificateAuthority;
+import io.tributary.common.audit.Audit;
+import io.tributary.common.audit.EventCommand;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.ReceiptSigner;
@@ -21,10 +23,12 @@ import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.ledger.MemoryLedger;
+import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -116,6 +120,11 @@ class LostSitesTest {
 
     long trainings() {
       return offers.stream().filter(task -> task.kind() == TaskId.Kind.TRAIN).count();
+    }
+
+    void failTask() {
+      listener.control(
+          connection, ClientMessages.refused(offers.get(offers.size() - 1), "out of memory"));
     }
 
     void leave() {
@@ -332,5 +341,114 @@ class LostSitesTest {
     assertThat(view("study").reason()).isEqualTo("waits for south: not connected");
     timer.advance(31_000);
     assertThat(north.trainings()).isOne();
+  }
+
+  @Test
+  void absencesUseUpNoAttemptThatALaterFailureWouldNeed() {
+    serve("north");
+    Site north = connect("north");
+    submit("study", "round: {cohort: 1}");
+    for (int absence = 0; absence < 4; absence++) {
+      north.leave();
+      timer.advance(DAY_MILLIS);
+      north = connect("north");
+    }
+    north.failTask();
+    timer.advance(10_000);
+    north.leave();
+    north = connect("north");
+    for (int seconds = 0; seconds < 700 && north.trainings() < 2; seconds++) {
+      timer.advance(1_000); // until its task has stalled once
+    }
+    assertThat(view("study").state()).isEqualTo("running");
+    assertThat(north.trainings()).isEqualTo(2);
+    timer.advance(DAY_MILLIS);
+    assertThat(view("study").state()).as("after three stalls").isEqualTo("failed");
+  }
+
+  @Test
+  void aJobWhoseTaskFailsEverywhereDoesNotWaitForASiteThatCouldNotSaveIt() {
+    serve("north", "south", "away");
+    List<Site> sites = List.of(connect("north"), connect("south"));
+    submit("study", "round: {cohort: 2}");
+    sites.forEach(Site::failTask);
+    timer.advance(700_000);
+    assertThat(view("study").state()).isEqualTo("failed");
+    assertThat(view("study").reason()).contains("north, south", "out of memory");
+  }
+
+  @Test
+  void statisticsThatAllConnectedSitesDeclineFailAtOnce() {
+    serve("north", "south", "away");
+    for (String name : List.of("north", "south")) {
+      var unused = new Site(name, Caller.KNOWN, "no such column");
+    }
+    now(
+        core.jobs()
+            .submit(
+                JobSpec.fromYaml(
+                    "{name: study, objective: statistics, data: {columns: [aeg]}, round: {cohort: 2}}")));
+    timer.advance(3_000);
+    assertThat(view("study").state()).isEqualTo("failed");
+    assertThat(view("study").reason()).contains("north, south: no such column");
+  }
+
+  @Test
+  void anOlderSiteThatHasHadNoTaskHearsThatItsJobHasFailed() {
+    start(Membership.Mode.ONE_JOB, "north", "south");
+    Site north = new Site("north", Caller.CAPABILITIES, null);
+    submit("study", "round: {cohort: 2}");
+    timer.advance(601_000);
+    assertThat(north.heard).anyMatch(Envelope::hasFarewell);
+  }
+
+  @Test
+  void stoppingAFailedJobTellsEverySiteThatHadAcceptedIt() {
+    serve("north", "south");
+    Site north = connect("north");
+    submit("study", "round: {cohort: 2, start-wait-millis: 5000}");
+    timer.advance(10_000);
+    now(core.jobs().stop("study"));
+    assertThat(north.heard)
+        .anyMatch(message -> message.hasFarewell() && !message.getFarewell().getMayResume());
+  }
+
+  @Test
+  void aRevokedSiteThatHadAcceptedIsNamed() {
+    serve("north", "south");
+    connect("north");
+    Site south = connect("south");
+    submit("study", "round: {cohort: 2}");
+    south.leave();
+    enrolled.remove(new SiteName("south"));
+    submit("next", "sites: [north]");
+    timer.advance(60_000);
+    assertThat(view("study").reason()).contains("south: no site of this name has a certificate");
+  }
+
+  @Test
+  void aSiteThatIsLostAgainSoonIsReportedAgainAfterTenMinutes() throws IOException {
+    serve("north");
+    Path events = home.resolve("events.txt");
+    try (Audit audit =
+        new Audit(
+            home,
+            new EventCommand("cat >> '" + events + "'", home.toString()),
+            null,
+            Clock.systemUTC())) {
+      core.servedJobs().audit = audit;
+      Site north = connect("north");
+      submit("study", "round: {cohort: 1}");
+      for (int loss = 0; loss < 3; loss++) {
+        north.leave();
+        timer.advance(60_000);
+        north = connect("north");
+      }
+      north.leave();
+      timer.advance(DAY_MILLIS);
+    }
+    assertThat(Files.readAllLines(events))
+        .filteredOn(line -> line.contains("waits for north"))
+        .hasSize(2);
   }
 }

@@ -87,7 +87,6 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
 
   /** Says why the job ends without its sites, with the declines first. */
   public String failure() {
-
     String others = reasons(kind -> kind != Kind.READY && kind != Kind.DECLINED);
     return "only %s of at least %s can take part".formatted(count(Kind.READY), needed)
         + declines()

@@ -12,6 +12,7 @@ import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.BaseRequest;
 import io.tributary.common.wire.v1.Consent;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Farewell;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.TaskAnswer;
@@ -261,9 +262,7 @@ final class ActiveJobs {
       SortedSet<SiteName> told = new TreeSet<>(participants);
       for (SiteName site : sites.names()) {
         if (leases.mayUse(row.runId(), site)
-            || (message.hasFarewell()
-                && answers.of(site).kind() != AnswerRow.Kind.NONE
-                && lacking(site, this).isEmpty())) {
+            || (message.hasFarewell() && awaitsEnd(site, message.getFarewell()))) {
           told.add(site);
         }
       }
@@ -272,6 +271,15 @@ final class ActiveJobs {
       } else {
         told.forEach(site -> sites.send(site, message));
       }
+    }
+
+    /**
+     * A job that fails for lack of sites holds no leases, and an older site has given no answer.
+     */
+    private boolean awaitsEnd(SiteName site, Farewell end) {
+      return lacking(site, this).isEmpty()
+          && (answers.of(site).kind() != AnswerRow.Kind.NONE
+              || (end.getMayResume() && answers.concerns(site)));
     }
 
     @Override

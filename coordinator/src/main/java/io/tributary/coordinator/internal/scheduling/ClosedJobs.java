@@ -19,6 +19,7 @@ import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.LedgerAnswers;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
@@ -226,11 +227,14 @@ public final class ClosedJobs {
   }
 
   /**
-   * Tells the sites of a job's last rounds that it has ended: no runner has done so, or it is not
-   * known whether one did.
+   * Tells a job's sites that it has ended: no runner has done so, or it is not known whether one
+   * did.
    */
   void tellEnded(JobRow job) {
     SortedSet<SiteName> participants = new TreeSet<>();
+    ledger.answers(job.runId()).stream()
+        .filter(answer -> answer.kind() == AnswerRow.Kind.ACCEPTED)
+        .forEach(answer -> participants.add(answer.site()));
     int round = ledger.head(job.runId()).map(ModelRow::round).orElse(0);
     for (int each = Math.max(1, round); each <= round + 1; each++) {
       ledger

@@ -67,7 +67,14 @@ final class JobAnswers {
   }
 
   private Set<SiteName> candidates() {
-    return named.isEmpty() ? membership.all() : named;
+    if (!named.isEmpty()) {
+      return named;
+    }
+    Set<SiteName> all = membership.all();
+    answers.values().stream() // one that was revoked since is still named
+        .filter(answer -> answer.kind() == AnswerRow.Kind.ACCEPTED)
+        .forEach(answer -> all.add(answer.site()));
+    return all;
   }
 
   /** Whether the job is for this site at all. */
@@ -151,9 +158,12 @@ final class JobAnswers {
   }
 
   private Standing standing(SiteName site) {
-    if (job.spec().sites() != null && membership.isStranger(site)) {
+    if (membership.isStranger(site)) {
+      // Scripts of earlier releases may invite the sites of analysis.sites after they have
+      // submitted.
+      boolean mayBeInvited = job.spec().sites() == null && of(site).kind() == AnswerRow.Kind.NONE;
       return new Standing(
-          Kind.DECLINED,
+          mayBeInvited ? Kind.AWAY : Kind.DECLINED,
           "no site of this name has a certificate or an invitation, see `tributary certs list`");
     }
     if (asked.contains(site) && membership.isConnected(site)) {

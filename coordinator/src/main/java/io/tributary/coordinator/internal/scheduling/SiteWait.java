@@ -50,6 +50,7 @@ final class SiteWait {
   private final Countdown ownWait;
   private final Countdown stewardWait;
   private final Countdown cohortWait;
+  private final Countdown repeat;
   private final Map<String, Long> toldAtMillis = new NewestMap<>(64);
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
   private boolean lacksSites;
@@ -78,6 +79,7 @@ final class SiteWait {
     this.ownWait = new Countdown(timer, lookAgain);
     this.stewardWait = new Countdown(timer, lookAgain);
     this.cohortWait = new Countdown(timer, lookAgain);
+    this.repeat = new Countdown(timer, lookAgain);
   }
 
   /** Works out anew where the job stands. Never called from within a job's step. */
@@ -105,9 +107,7 @@ final class SiteWait {
 
     RoundRules rules = job.spec().round();
     boolean blocked = stopsClock() && !runner.isOpening();
-    // No time mends a failing task, so a job does not wait for ever for such sites alone.
-    boolean bounded =
-        !waitsForEver() || (attendance.count(Kind.FAILING) > 0 && attendance.count(Kind.AWAY) == 0);
+    boolean bounded = !waitsForEver() || dependsOnFailingSite();
     ownWait.runWhile(blocked && bounded && !postponed, rules.startWaitMillis());
     stewardWait.runWhile(blocked && bounded, RoundRules.MAX_WAIT_MILLIS);
     lastAnswers.runWhile(outlook == Outlook.FAILS, NOTICE_MILLIS);
@@ -124,17 +124,27 @@ final class SiteWait {
     }
   }
 
-  /** Statistics and evaluations count whoever answers, unless the job names its sites. */
+  /**
+   * Statistics and evaluations count whoever answers, unless the job names its sites. If every site
+   * that is here declines, the job is probably mistyped, and does not wait for the others.
+   */
   private void doWithoutDecliningSites() {
     int possible = attendance.sites().size() - attendance.count(Kind.DECLINED);
     if (job.spec().rounds() == 0
         && job.spec().sites() == null
-        && possible > 0
+        && possible > attendance.count(Kind.AWAY)
         && possible < attendance.needed()
         && attendance.sites().size() >= attendance.needed()) {
       runner.settleFor(possible);
       attendance = answers.attendance(runner.need(), false);
     }
+  }
+
+  /** No time mends a failing task, so a job does not wait for ever for such a site. */
+  private boolean dependsOnFailingSite() {
+    int failing = attendance.count(Kind.FAILING);
+    int others = attendance.sites().size() - failing - attendance.count(Kind.DECLINED);
+    return failing > 0 && (others < attendance.needed() || attendance.count(Kind.AWAY) == 0);
   }
 
   /** A stored job states every default, so a wait of its own is one that differs from that. */
@@ -161,12 +171,16 @@ final class SiteWait {
             .map(Map.Entry::getKey)
             .toList();
     boolean uninvited = attendance.sites().size() < attendance.needed() && toldAtMillis.isEmpty();
-    if (!told.addAll(lost) && !uninvited) {
+    if (told.containsAll(lost) && !uninvited) {
       return;
     }
     String awaited = attendance.awaited();
     Long last = toldAtMillis.get(awaited);
-    if (last == null || timer.nowMillis() - last >= REPEAT_MILLIS) {
+    long quietMillis = last == null ? 0 : last + REPEAT_MILLIS - timer.nowMillis();
+    repeat.reset();
+    repeat.runWhile(quietMillis > 0, quietMillis);
+    if (quietMillis <= 0) {
+      told.addAll(lost);
       toldAtMillis.put(awaited, timer.nowMillis());
       LOG.warn("job={} waits for {}", job.name(), awaited);
       audit.get().event("waits", job.name(), "Job " + job.name() + " waits for " + awaited);
@@ -243,6 +257,7 @@ final class SiteWait {
   }
 
   void close() {
-    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait).forEach(Countdown::reset);
+    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, repeat)
+        .forEach(Countdown::reset);
   }
 }
