@@ -106,7 +106,6 @@ public final class SiteStatistics {
         Path file = fileOf(directory, here.name());
         Kept kept = Files.notExists(file) ? fresh.get(file) : read(file);
         if (kept == null) {
-
           here = table.entries().of(asked.name(), false);
           kept =
               underOtherSpelling(directory, table, table.indexOf(here.name()), fresh.values())
@@ -119,7 +118,6 @@ public final class SiteStatistics {
           fresh.put(file, kept);
         }
         if (kept.format() == null && kept.answer().gaps() == least) {
-
           kept =
               Kept.of(
                   corrected(
@@ -220,9 +218,12 @@ public final class SiteStatistics {
   private boolean isNear(
       Statistics.Summary answer, Sketch values, Statistics.Summary earlier, Path sketchFile)
       throws IOException {
+    boolean sameName = Words.nameKey(answer.name()).equals(Words.nameKey(earlier.name()));
     if (Files.notExists(sketchFile)) {
-      return Words.nameKey(answer.name()).equals(Words.nameKey(earlier.name()))
-          && Math.abs(answer.count() - earlier.count()) < least;
+      return sameName && Math.abs(answer.count() - earlier.count()) < least;
+    }
+    if (values.hasFewValues() && !sameName) {
+      return false;
     }
     byte[] json = BoundedFile.read(sketchFile, ConfigReader.MAX_CONFIG_BYTES);
     return values.distance(ConfigReader.readJson(json, Sketch.class, sketchFile.toString()))

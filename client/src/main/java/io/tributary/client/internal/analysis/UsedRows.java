@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.DoubleStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -123,10 +124,16 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
       return differenceByName(earlier, leastCell);
     }
     // Another data set may hold the same patients, under any names. Only its values can show that.
-
+    long[] distances =
+        columns().flatMapToLong(own -> earlier.distancesTo(own.getKey(), own.getValue())).toArray();
     boolean sameColumn =
-        values().anyMatch(own -> earlier.values().anyMatch(other -> own.table == other.table));
-    if (!sameColumn && values().allMatch(own -> earlier.distanceTo(own) >= leastCell)) {
+        columns()
+            .anyMatch(
+                own ->
+                    earlier
+                        .columns()
+                        .anyMatch(other -> own.getValue().table == other.getValue().table));
+    if (!sameColumn && LongStream.of(distances).allMatch(distance -> distance >= leastCell)) {
       return Optional.empty();
     }
     return differenceByName(earlier, leastCell)
@@ -135,20 +142,25 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
                 Optional.of("its values differ by fewer than %s from those".formatted(leastCell))
                     .filter(
                         any ->
-                            values()
-                                .anyMatch(
-                                    own -> Verdict.isSmall(earlier.distanceTo(own), leastCell))));
+                            LongStream.of(distances)
+                                .anyMatch(distance -> Verdict.isSmall(distance, leastCell))));
   }
 
-  private Stream<RowSet> values() {
-    return sets.entrySet().stream()
-        .filter(set -> set.getKey().startsWith(VALUES))
-        .map(Map.Entry::getValue);
+  private Stream<Map.Entry<String, RowSet>> columns() {
+    return sets.entrySet().stream().filter(set -> set.getKey().startsWith(VALUES));
   }
 
-  /** Of the nearest column here. */
-  private long distanceTo(RowSet column) {
-    return values().mapToLong(column::distance).min().orElse(Long.MAX_VALUE);
+  /** The distance of the nearest column here, if one can be compared. */
+  private LongStream distancesTo(String name, RowSet column) {
+    return columns()
+        .filter(
+            own ->
+                own.getKey().equals(name)
+                    || own.getValue().table == column.table
+                    || !column.values.hasFewValues())
+        .mapToLong(own -> column.distance(own.getValue()))
+        .min()
+        .stream();
   }
 
   private Optional<String> differenceByName(UsedRows earlier, int leastCell) {

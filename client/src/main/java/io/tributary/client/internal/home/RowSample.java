@@ -144,7 +144,7 @@ public record RowSample(
     if (!reading.equals(other.reading)) {
       return !columns.isEmpty()
           && !other.columns.isEmpty()
-          && columns.stream()
+          && tellingColumns().stream()
               .allMatch(
                   own ->
                       other.columns.stream()
@@ -154,6 +154,12 @@ public record RowSample(
     long compared = Math.min(countUpTo(bound), other.countUpTo(bound));
     return compared >= MIN_COMPARED
         && hashes.stream().filter(other.hashes::contains).count() <= MAX_SHARED * compared;
+  }
+
+  /** Columns of few values are alike by chance, so they decide only if there are no others. */
+  private List<Sketch> tellingColumns() {
+    List<Sketch> varied = columns.stream().filter(column -> !column.hasFewValues()).toList();
+    return varied.isEmpty() ? columns : varied;
   }
 
   private int completeUpTo() {

@@ -13,6 +13,7 @@ import java.util.stream.LongStream;
  */
 public record Sketch(long digest, List<Integer> counts) {
   private static final int BUCKETS = 256;
+  private static final int MAX_FEW_VALUES = 10;
 
   public static Sketch of(LongStream elements) {
     int[] counts = new int[BUCKETS];
@@ -31,6 +32,11 @@ public record Sketch(long digest, List<Integer> counts) {
    */
   public long distance(Sketch other) {
     return digest == other.digest ? 0 : Math.max(1, Math.max(surplus(other), other.surplus(this)));
+  }
+
+  /** Whether it has so few values that an unrelated column may have the same counts by chance. */
+  public boolean hasFewValues() {
+    return counts.stream().filter(count -> count > 0).count() <= MAX_FEW_VALUES;
   }
 
   private long surplus(Sketch other) {
