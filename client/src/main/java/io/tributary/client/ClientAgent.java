@@ -129,7 +129,7 @@ public final class ClientAgent implements AutoCloseable {
                       ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))),
               audit);
       if (!config.datasets().isEmpty()) {
-        SiteHome.allowDatasets(home.home());
+        SiteHome.requireLayout4(home.home());
       }
       this.homeId = SiteHome.id(home.home(), new SecureRandom());
       audit.require(

@@ -649,7 +649,7 @@ public final class ClientCore {
         case SITE_KEYS -> tasks.masks.ifPresent(masks -> masks.received(message.getSiteKeys()));
         case LOG_ENTRIES -> {
           log.ifPresent(each -> each.received(message.getLogEntries(), connection));
-          consent.logged(message.getLogEntries());
+          tasks.logged(message.getLogEntries());
           tasks
               .masks
               .flatMap(masks -> masks.logged(message.getLogEntries()))

@@ -15,6 +15,7 @@ import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessTrainer;
 import io.tributary.client.process.TorchTrainer;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -322,6 +323,17 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   private LocalTrainer trainer(JobSpec job) {
+    try {
+      return trainerOrRefusal(job);
+    } catch (TaskRefusedException e) {
+      throw e.getCause() != null
+          ? e
+          : new TaskRefusedException(e.getMessage(), Outlook.UNSUITED.cause(e));
+    }
+  }
+
+  /** Its refusals follow from the site's file and its engines alone. */
+  private LocalTrainer trainerOrRefusal(JobSpec job) {
     OfDataset dataset = datasetOf(job);
     if (job.asksStatistics()) {
       return dataset.statistics;

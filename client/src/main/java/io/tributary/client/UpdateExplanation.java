@@ -263,7 +263,7 @@ public record UpdateExplanation(
     }
     return Kinds.with(
         job.protectsRecords() || Budgets.of(site).covering(job) != null
-            ? ofPrivate(name, config, trainer, job, limits)
+            ? ofPrivate(name, config, SpendAccount.read(site), trainer, job, limits)
             : of(name, config.policy(), config.training(), trainer, job, limits),
         "masks",
         masks(identity, config.policy(), job));
@@ -358,8 +358,12 @@ public record UpdateExplanation(
   }
 
   private static UpdateExplanation ofPrivate(
-      SiteName site, SiteConfig config, LocalTrainer trainer, JobSpec job, WireLimits limits) {
-    SpendAccount account = SpendAccount.read(config);
+      SiteName site,
+      SiteConfig config,
+      SpendAccount account,
+      LocalTrainer trainer,
+      JobSpec job,
+      WireLimits limits) {
     String refusal =
         TaskAdmission.checkPrivate(job, config.policy(), config.training(), trainer, account)
             .refusal();

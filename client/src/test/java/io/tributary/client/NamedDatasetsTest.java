@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -139,6 +140,61 @@ final class NamedDatasetsTest extends AskedSite {
         .containsExactly("c.0123abcd");
     assertThat(PrivacyAccount.read(read(site.replace("own", "new"))).statement("new").runs())
         .hasSize(1);
+  }
+
+  @Test
+  void movingAFileUnderABudgetOfItsOwnFreesNothing() throws Exception {
+    String budget = "privacy: {epsilon: 3, delta: 1.0e-5}";
+    String moved = "data: apart.csv\ndatasets: {own: {path: %s, " + budget + "}}";
+    start("data: small.csv");
+    train(privateJob("a", ""), 1);
+    catalogue();
+    start("data: large.csv\ndatasets: {other: nearly.csv}");
+    peer.expect(MessageCase.LOG_REQUEST);
+    train(privateJob("b", ""), 1);
+    assertThat(PrivacyAccount.read(read(moved.formatted("small.csv"))).statement("own").runs())
+        .extracting(PrivacyAccount.Entry::run)
+        .containsExactly("a.0123abcd");
+    assertThat(PrivacyAccount.read(read(moved.formatted("large.csv"))).statement("own").runs())
+        .hasSize(2);
+  }
+
+  @Test
+  void anUpdateThatWaitsThroughARestartFollowsThePolicyOfItsOwnDataset() throws Exception {
+    String site =
+        "datasets: {small: {path: small.csv, policy: {%s}}, open: large.csv, guarded: {path: apart.csv, policy: {approval: steward}}}";
+    start(site.formatted(""));
+    JobSpec job = job("a", "dataset: small");
+    peer.give(task(job, 1), job, model(job));
+    assertThat(peer.expect(MessageCase.UPLOAD_OFFER).getUploadOffer().getMetricsCount()).isOne();
+    start(site.formatted("metrics: []"));
+    assertThat(peer.expect(MessageCase.UPLOAD_OFFER).getUploadOffer().getMetricsCount()).isZero();
+  }
+
+  @Test
+  void unrelatedColumnsOfYesAndNoAreNoCopies() throws Exception {
+    for (Map.Entry<String, Integer> ones : Map.of("smoker", 40, "died", 45).entrySet()) {
+      Files.writeString(
+          directory.resolve(ones.getKey() + ".csv"),
+          ones.getKey()
+              + "\n"
+              + "1\n".repeat(ones.getValue())
+              + "0\n".repeat(100 - ones.getValue()));
+    }
+    start("policy: {refuse-similar-rows: true}\ndatasets: {smoker: smoker.csv, died: died.csv}");
+    train(tableOne("smoker", "smoker"), 1);
+    assertThat(ask(tableOne("died", "died"))).isEqualTo("AGREES");
+    for (String name : List.of("smoker", "died")) {
+      JobSpec job =
+          JobSpec.fromYaml(
+              "{name: s, objective: statistics, round: {cohort: 1}, data: {columns: [{name: %s, values: [0, 1]}]}, dataset: %1$s}"
+                  .formatted(name));
+      assertThat(
+              SiteTrainers.statistics(config.forDataset(name))
+                  .answer(job, true, () -> {})
+                  .columns())
+          .hasSize(1);
+    }
   }
 
   @Test

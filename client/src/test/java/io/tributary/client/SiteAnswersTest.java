@@ -6,6 +6,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
+import io.tributary.common.wire.v1.LogEntries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +52,36 @@ final class SiteAnswersTest extends AskedSite {
     assertThat(ask(job("probe", "dataset: guarded")))
         .isEqualTo("WAITS its steward has not decided yet");
     assertThat(ask(privateJob("private", ""))).isEqualTo("AGREES");
+  }
+
+  @Test
+  void theNumberOfRecordsIsNotToldWithoutTheSteward() throws Exception {
+    table("t.csv", 1_234, 1);
+    start("data: t.csv\npolicy: {approval: steward}");
+    assertThat(ask(job("probe", "privacy: {protect: record, epsilon: 3, delta: 0.001}")))
+        .isEqualTo("WAITS its steward has not decided yet");
+  }
+
+  @Test
+  void aCauseInWhichNoRecordHasAPartIsToldWithoutTheSteward() throws Exception {
+    Files.writeString(directory.resolve("notes.txt"), "Some words. ".repeat(100));
+    start("datasets: {notes: notes.txt, rows: t.csv}\npolicy: {approval: steward}");
+    assertThat(ask(job("kind", "dataset: notes"))).contains("REFUSES", "reads a table");
+    Files.delete(directory.resolve("t.csv"));
+    assertThat(ask(job("gone", "dataset: rows"))).contains("REFUSES", "is gone");
+    assertThat(Approvals.of(config).list()).isEmpty();
+  }
+
+  @Test
+  void theLogOfAJobThatEndedWhileTheSiteWasAwayFreesItsReservation() throws Exception {
+    start(BUDGET);
+    JobSpec first = privateJob("first", "");
+    train(first, 1);
+    peer.send(
+        Envelope.newBuilder()
+            .setLogEntries(LogEntries.newBuilder().setRunId(run(first)).setEnded(true)));
+    catalogue();
+    assertThat(PrivacyAccount.read(config).statement().runs().get(0).underWay()).isFalse();
   }
 
   @Test

@@ -181,7 +181,7 @@ final class ClientCommand extends Noun {
               : null;
       String known = offered == null ? null : requireNonNull(approvals).find(offered).digest();
       JobSpec spec = stated != null ? stated : requireNonNull(approvals).job(known).orElseThrow();
-      UpdateExplanation explanation = UpdateExplanation.of(site, spec);
+      UpdateExplanation explanation = explained(site, spec);
       String digest = offered == null ? explanation.jobDigest() : known;
       if (approvals != null) {
         approvals.shown(spec, digest);
@@ -203,6 +203,21 @@ final class ClientCommand extends Noun {
             }
           });
       return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
+    }
+
+    private UpdateExplanation explained(SiteConfig site, JobSpec spec) {
+      try {
+        return UpdateExplanation.of(site, spec);
+      } catch (UserErrorException e) {
+        if (offered == null || e.kind() != UserErrorException.Kind.REFUSED) {
+          throw e;
+        }
+        throw new UserErrorException(
+            e.kind(),
+            "%s. If this site cannot mend that, end the job's wait: `tributary client refuse %s --config %s --reason TEXT`"
+                .formatted(e.getMessage(), offered, config),
+            e);
+      }
     }
   }
 

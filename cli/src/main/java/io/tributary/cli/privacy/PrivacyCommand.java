@@ -280,7 +280,10 @@ public final class PrivacyCommand extends Noun {
 
     @Override
     public Integer call() throws IOException {
-      SiteConfig site = dataset == null ? site() : site().forDataset(dataset);
+      SiteConfig site = site();
+      if (dataset != null) {
+        var unusedUnlessUnknown = site.forDataset(dataset);
+      }
       Usage.require(
           add == null || dataset == null, "--add counts against every budget: leave --dataset out");
       if (add != null) {

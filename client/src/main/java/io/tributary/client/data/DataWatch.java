@@ -180,7 +180,12 @@ public final class DataWatch implements AutoCloseable {
     SiteData read = null;
     String why = null;
     try {
-      read = SiteData.read(source, tokenizer, limits.besideOthers());
+      // Every new job reads a database again, so whatever fitted at the start must fit now.
+      read =
+          SiteData.read(
+              source,
+              tokenizer,
+              FileChanges.showsAllChanges(source) ? limits.besideOthers() : limits);
       if (!read.tokenizer().equals(first.tokenizer())) {
         why = "the tokenizer has changed, not only the data: start the site again to use them";
       }

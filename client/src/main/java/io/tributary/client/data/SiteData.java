@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -215,6 +216,15 @@ public final class SiteData {
           new TableRecords(read, read.records(all), reading, reading.scaled(all, model.features()));
     }
     return tableRecords;
+  }
+
+  /**
+   * Which of these records a job can use, by their places. A simulated site has only some rows of
+   * its table.
+   */
+  public IntPredicate usable(TableRecords records) {
+    return place ->
+        Arrays.binarySearch(records.reading().usable(), rows == null ? place : rows[place]) >= 0;
   }
 
   /**

@@ -125,6 +125,9 @@ final class RootChange {
           Audit.user(), "joined-new-root", "from", Certificates.fingerprint(left), "to", joined);
       new ApprovalFiles(before.homePath(), audit).forgetAllButRefusals();
     }
+    if (Files.exists(home.log())) { // else it has never run, and has no layout yet
+      SiteHome.requireLayout4(before.homePath());
+    }
     FormerRuns.leave(home, left);
     // An update that waits was made for the old coordinator, and must not be offered to this one.
     if (Files.exists(home.outbox())) {

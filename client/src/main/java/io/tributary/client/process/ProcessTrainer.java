@@ -85,7 +85,7 @@ public final class ProcessTrainer implements LocalTrainer {
 
   private volatile Child child; // null when there is none
   private volatile boolean closed;
-  private volatile JobSpec reloadFor;
+  private volatile String reloadFor; // a job's name, which a site's own steps do not change
 
   /**
    * A trainer that starts nothing yet.
@@ -149,7 +149,7 @@ public final class ProcessTrainer implements LocalTrainer {
   /** {@inheritDoc} A process may have read its data when it started, so the job gets a new one. */
   @Override
   public void reload(JobSpec job) {
-    reloadFor = job;
+    reloadFor = job.name();
   }
 
   @Override
@@ -161,7 +161,7 @@ public final class ProcessTrainer implements LocalTrainer {
   }
 
   private void leaveIfStale(JobSpec job) {
-    if (!job.equals(reloadFor)) {
+    if (!job.name().equals(reloadFor)) {
       return;
     }
     reloadFor = null;

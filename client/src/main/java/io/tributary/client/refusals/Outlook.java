@@ -11,6 +11,8 @@ public enum Outlook {
   READING,
   /** The trouble says nothing about the job: a trainer has crashed or is busy. */
   PASSING,
+  /** The site's set-up or its kind of data rules the job out, whatever its records hold. */
+  UNSUITED,
   /** Every further task of the run would be refused too. */
   LASTING;
 

@@ -31,7 +31,6 @@ import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -156,7 +155,8 @@ public final class ModelTrainer implements LocalTrainer {
                           Outlook.READING.cause(null)));
     } catch (UserErrorException e) {
       throw new TaskRefusedException(
-          "this site's data is gone or cannot be read now: its log says why", e);
+          "this site's data is gone or cannot be read now: its log says why",
+          Outlook.UNSUITED.cause(e));
     }
     if (now != (candidate == null ? data : candidate).get(0)) {
       candidate = List.of(now);
@@ -181,8 +181,9 @@ public final class ModelTrainer implements LocalTrainer {
   @Override
   public synchronized void reload(JobSpec job) {
     if (watch != null) {
-      begun.remove(job);
-      refusedFor.remove(job);
+      // By name, because a job is planned with the site's own steps in it.
+      begun.removeIf(known -> known.name().equals(job.name()));
+      refusedFor.removeIf(known -> known.name().equals(job.name()));
       watch.expire();
     }
   }
@@ -224,8 +225,7 @@ public final class ModelTrainer implements LocalTrainer {
           () ->
               unusable(
                   "rows",
-                  IntStream.range(0, read.rows().count())
-                      .filter(row -> Arrays.binarySearch(read.reading().usable(), row) < 0)),
+                  IntStream.range(0, read.rows().count()).filter(site.usable(read).negate())),
           (weights, work) -> {
             try (TableEngine own = TableEngine.of(engine, table, weights)) {
               work.accept(own.byRecord(site.noisy(read.rows(), job), job.local().classWeights()));
@@ -429,20 +429,22 @@ public final class ModelTrainer implements LocalTrainer {
       TrainingEngine.missingLibrary()
           .ifPresent(
               why -> {
-                throw new TaskRefusedException(why);
+                throw new TaskRefusedException(why, Outlook.UNSUITED.cause(null));
               });
     }
     if ((job.data().image() != null) != data.holdsPictures()) {
       throw new TaskRefusedException(
           data.holdsPictures()
               ? "the job reads a table but this site's data is pictures"
-              : "the job reads images but this site has none: its file must name folders of them as data, perhaps with data.format: images");
+              : "the job reads images but this site has none: its file must name folders of them as data, perhaps with data.format: images",
+          Outlook.UNSUITED.cause(null));
     }
     if (!data.holdsTable()) {
       throw new TaskRefusedException(
           data.conversations().isPresent()
               ? "the job reads a table but this site's data is taken as conversations: if it is a table, state data.columns: {} in the site's file"
-              : NO_TABLE);
+              : NO_TABLE,
+          Outlook.UNSUITED.cause(null));
     }
   }
 

@@ -3,6 +3,7 @@ package io.tributary.client.train;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.targets.TargetTexts;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -106,12 +107,14 @@ final class TaskExamples {
       throw new TaskRefusedException(
           "the job's model is an external network but this site has a trainer for models of the"
               + " family only: the site must name a trainer for model.external.program in its own"
-              + " file");
+              + " file",
+          Outlook.UNSUITED.cause(null));
     }
     if (data.holdsTable()) {
       throw new TaskRefusedException(
           "the job reads texts but this site's data is a table: data.text is missing in the site's"
-              + " file, which names the column with the text");
+              + " file, which names the column with the text",
+          Outlook.UNSUITED.cause(null));
     }
     TextModelConfig model = job.model().textConfig();
     TokenizedTexts texts;
@@ -128,7 +131,8 @@ final class TaskExamples {
                   model.tokenizer(),
                   data.tokenizer().equals(TextModelConfig.BYTES)
                       ? "this site has no tokenizer of its own"
-                      : "this site's is " + data.tokenizer()));
+                      : "this site's is " + data.tokenizer()),
+          Outlook.UNSUITED.cause(null));
     }
     int ids = texts.marks().vocabularySize();
     if (ids > model.vocabularySize() && Architecture.of(model).isEmpty()) {

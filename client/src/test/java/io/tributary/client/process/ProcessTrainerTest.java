@@ -344,6 +344,13 @@ class ProcessTrainerTest {
     assertThat(afterReload.get())
         .as("its first task follows its answer at once")
         .isEqualTo(answering);
-    assertThat(afterReload.get()).anyMatch(process -> !answering.contains(process));
+    List<ProcessHandle> next = afterReload.get();
+    assertThat(next).anyMatch(process -> !answering.contains(process));
+
+    trainer.reload(ProcessJobs.job());
+    trainer.plan(ProcessJobs.job().withLocal(ProcessJobs.job().local().withSteps(77)));
+    assertThat(ProcessHandle.current().children())
+        .as("planned with the site's own steps")
+        .anyMatch(process -> !next.contains(process));
   }
 }

@@ -31,6 +31,7 @@ final class AnnouncedRun {
   private Finding finding = Finding.FITS;
   private long retryMillis = FIRST_RETRY_MILLIS;
   private long nextRetryMillis;
+  private boolean reading;
 
   AnnouncedRun(JobNews news) {
     id = news.getRunId();
@@ -43,7 +44,12 @@ final class AnnouncedRun {
     return finding;
   }
 
+  /** A decline stands while the data is read again, so that the interval can grow. */
   void found(Finding now, long nowMillis) {
+    reading = now.kind() == JobExaminer.Kind.READING;
+    if (reading && finding.declines()) {
+      return;
+    }
     retryMillis =
         now.equals(finding) ? Math.min(2 * retryMillis, MAX_RETRY_MILLIS) : FIRST_RETRY_MILLIS;
     nextRetryMillis = nowMillis + retryMillis;
@@ -60,7 +66,7 @@ final class AnnouncedRun {
           case FITS, NOT_ASKED, USED_UP -> false;
           case READING -> true;
           case POSTPONED, UNFIT, UNFIT_RECORDS, OVER_BUDGET ->
-              (files != null && files.changed()) || nowMillis >= nextRetryMillis;
+              reading || (files != null && files.changed()) || nowMillis >= nextRetryMillis;
         };
   }
 }

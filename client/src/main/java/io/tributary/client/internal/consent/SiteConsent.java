@@ -30,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,6 +55,7 @@ public final class SiteConsent {
   }
 
   private final SiteDatasets datasets;
+  private final JobPolicies policies;
   private final JobExaminer examiner;
   private final ApprovalFiles approvals; // null if nobody is asked
   private final Audit audit;
@@ -66,7 +66,6 @@ public final class SiteConsent {
   private final Map<String, AnnouncedRun> runs = new LinkedHashMap<>();
   private final Set<String> unfinished = RecentKeys.set();
 
-  private final Map<Digest, SitePolicy> policies = RecentKeys.map(); // by job
   private final Map<String, String> ended = RecentKeys.map(); // the state, by run
   private final Set<String> resumable = RecentKeys.set();
   private final Set<String> declined = RecentKeys.set();
@@ -75,6 +74,7 @@ public final class SiteConsent {
   public SiteConsent(
       SiteDatasets datasets, JobExaminer examiner, Path home, Audit audit, Clock clock) {
     this.datasets = datasets;
+    this.policies = new JobPolicies(datasets, home);
     this.examiner = examiner;
     this.approvals = datasets.hasSteward() ? new ApprovalFiles(home, audit) : null;
     this.audit = audit;
@@ -260,7 +260,7 @@ public final class SiteConsent {
 
   private JobSpec read(Digest digest, byte[] json) {
     JobSpec job = JobSpec.fromJson(json);
-    policies.put(digest, datasets.policyFor(job));
+    policies.note(digest, job);
     return job;
   }
 
@@ -283,17 +283,12 @@ public final class SiteConsent {
     return "this site cannot keep the job for its steward";
   }
 
-  /**
-   * An update that an earlier process left names only its job's digest. If a steward was asked, the
-   * job is on file.
-   */
+  public JobPolicies policies() {
+    return policies;
+  }
+
   private boolean needsApproval(Digest job) {
-    return approvals != null
-        && Optional.ofNullable(policies.get(job))
-            .or(() -> approvals.job(job.hex()).map(datasets::policyFor))
-            .map(Stream::of)
-            .orElseGet(datasets::policies)
-            .allMatch(policy -> policy.approval() == SitePolicy.Approval.STEWARD);
+    return approvals != null && policies.of(job).approval() == SitePolicy.Approval.STEWARD;
   }
 
   /** What the steward says. */

@@ -61,8 +61,11 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
 
   private static final String LAYOUT_VERSION = "tributary-site-3\n";
 
-  /** Its privacy account and its guards name data sets, which layout 3 cannot. */
-  private static final String LAYOUT_WITH_DATASETS = "tributary-site-4\n";
+  /**
+   * Its privacy account and its guards name data sets, or it has runs of a former root. Layout 3
+   * knows neither.
+   */
+  private static final String LAYOUT_4 = "tributary-site-4\n";
 
   /** Had no account; it is upgraded. */
   private static final String OLDER_LAYOUT = "tributary-site-2\n";
@@ -91,12 +94,12 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     }
   }
 
-  /** Raises the layout of an opened home, before anything about a named data set is stored. */
-  public static void allowDatasets(Path home) {
+  /** Raises the layout of an opened home, before anything is stored that layout 3 does not know. */
+  public static void requireLayout4(Path home) {
     try {
-      if (!Files.readString(home.resolve(LAYOUT)).equals(LAYOUT_WITH_DATASETS)) {
+      if (!Files.readString(home.resolve(LAYOUT)).equals(LAYOUT_4)) {
         DurableFiles.writeOwnerOnly(
-            home.resolve(LAYOUT), LAYOUT_WITH_DATASETS.getBytes(StandardCharsets.UTF_8));
+            home.resolve(LAYOUT), LAYOUT_4.getBytes(StandardCharsets.UTF_8));
       }
     } catch (IOException e) {
       throw unusable("home " + home + " cannot be prepared", e);
@@ -315,12 +318,12 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
               + " is the site's home, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
-    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_WITH_DATASETS) > 0) {
+    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_4) > 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
-              .formatted(home, found.strip(), LAYOUT_WITH_DATASETS.strip()));
-    } else if (!found.equals(LAYOUT_VERSION) && !found.equals(LAYOUT_WITH_DATASETS)) {
+              .formatted(home, found.strip(), LAYOUT_4.strip()));
+    } else if (!found.equals(LAYOUT_VERSION) && !found.equals(LAYOUT_4)) {
       throw new UserErrorException(
           Kind.REFUSED,
           ("home %s has layout %s but this program writes %s: choose another directory for home;"

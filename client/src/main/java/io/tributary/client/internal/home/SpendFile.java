@@ -155,6 +155,7 @@ public final class SpendFile {
    *     left
    * @param heardMillis when it last offered a task, to a day; 0 once it is over
    * @param dataset null for the default one
+   * @param source where that data set lay; null at a site that had no named ones
    */
   public record Plan(
       String job,
@@ -166,7 +167,8 @@ public final class SpendFile {
       double judgeSigma,
       boolean whole,
       long heardMillis,
-      String dataset) {
+      String dataset,
+      String source) {
     public String datasetName() {
       return Objects.requireNonNullElse(dataset, SiteDatasets.DEFAULT);
     }

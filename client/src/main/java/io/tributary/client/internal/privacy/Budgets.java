@@ -3,6 +3,7 @@ package io.tributary.client.internal.privacy;
 import io.tributary.client.SiteBudget;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.job.JobSpec;
 import java.util.Optional;
@@ -42,14 +43,24 @@ public record Budgets(@Nullable SiteBudget site, SiteDatasets datasets) {
         || datasets.byName().keySet().stream().anyMatch(name -> own(name).isPresent());
   }
 
+  /** Where a data set lies, or empty if only the site's trainers know. */
+  String sourceOf(String dataset) {
+    return Optional.ofNullable(datasets.byName().get(dataset))
+        .map(SiteDatasets.Entry::source)
+        .map(DataSource::path)
+        .orElse("");
+  }
+
   /**
    * Whether a run counts against the budget of a data set. One whose data set is unknown counts
-   * against all, so that renaming frees nothing.
+   * against all, and one whose files that data set has now counts against it. So neither a new name
+   * nor a move frees anything.
    */
-  boolean counts(@Nullable String spentOn, String dataset) {
-    return spentOn == null
+  boolean counts(String spentOn, @Nullable String source, String dataset) {
+    return source == null
         || !datasets.byName().containsKey(spentOn)
         || spentOn.equals(dataset)
+        || (!source.isEmpty() && source.equals(sourceOf(dataset)))
         || (own(spentOn).isEmpty() && own(dataset).isEmpty());
   }
 }

@@ -40,7 +40,8 @@ public final class NoisePlan {
         judgeSigma,
         true,
         0,
-        job.dataset());
+        job.dataset(),
+        null);
   }
 
   /**

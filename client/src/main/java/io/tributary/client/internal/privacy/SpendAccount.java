@@ -19,6 +19,7 @@ import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.PrivateData;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -420,7 +421,10 @@ public final class SpendAccount {
   }
 
   private Plan plan(PrivateTerms terms, String jobDigest) {
-    return NoisePlan.of(terms.job(), jobDigest, terms.rate(), budgets.covering(terms.job()));
+    Plan plan = NoisePlan.of(terms.job(), jobDigest, terms.rate(), budgets.covering(terms.job()));
+    return budgets.datasets().hasNamed()
+        ? Kinds.with(plan, "source", budgets.sourceOf(plan.datasetName()))
+        : plan;
   }
 
   private void requireRoom(Run run, Plan plan, int roundsBehind) {
@@ -464,7 +468,7 @@ public final class SpendAccount {
         (name, run) -> {
           Plan plan =
               run.plan == null && shown.containsKey(name) ? shown.get(name).plan() : run.plan;
-          if (budgets.counts(plan == null ? null : plan.datasetName(), dataset)) {
+          if (plan == null || budgets.counts(plan.datasetName(), plan.source(), dataset)) {
             charged.put(name, run);
           }
         });
@@ -718,7 +722,8 @@ public final class SpendAccount {
             plan.judgeSigma(),
             whole,
             heardMillis,
-            plan.dataset());
+            plan.dataset(),
+            plan.source());
     if (file != null) {
       file.keep(name, heard);
     }

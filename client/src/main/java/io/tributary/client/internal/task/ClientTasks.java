@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.tributary.client.ClientCore;
 import io.tributary.client.ClientPorts;
 import io.tributary.client.SessionBounds;
+import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.TaskExecutor.Ending;
@@ -49,6 +50,7 @@ import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.BaseOffer;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.JobNews;
+import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -259,6 +261,22 @@ public final class ClientTasks {
     reconsider();
   }
 
+  /** The log of a job that ended while this site was away says so. */
+  public void logged(LogEntries log) {
+    consent.logged(log);
+    if (log.getEnded()) {
+      freeBudget(log.getRunId());
+    }
+  }
+
+  private void freeBudget(String run) {
+    try {
+      storage.account(setup.site()).ended(run);
+    } catch (IOException e) {
+      LOG.warn("run={} its rounds to come stay reserved: {}", run, e.toString());
+    }
+  }
+
   /** Acts on data that has been read or mended meanwhile. Cheap while nothing waits for that. */
   public void lookAgain() {
     if (consent.lookAgain()) {
@@ -407,7 +425,7 @@ public final class ClientTasks {
         connection.send(
             ClientMessages.masked(
                 ClientMessages.uploadOffer(
-                    task.id, update.manifest(), update.weight(), allowed(update.metrics())),
+                    task.id, update.manifest(), update.weight(), allowed(update)),
                 siteKey(task),
                 update.context()));
         await("no answer to the upload offer");
@@ -436,16 +454,10 @@ public final class ClientTasks {
   }
 
   /** An earlier process may have left the update, under a policy that let more leave. */
-  private Map<String, Double> allowed(Map<String, Double> metrics) {
-    Map<String, Double> allowed = new LinkedHashMap<>(metrics);
-    allowed
-        .keySet()
-        .removeIf(
-            name ->
-                admission
-                    .datasets()
-                    .policies()
-                    .noneMatch(policy -> PolicyChecks.lets(policy, name)));
+  private Map<String, Double> allowed(ReadyUpdate update) {
+    SitePolicy policy = consent.policies().of(update.job());
+    Map<String, Double> allowed = new LinkedHashMap<>(update.metrics());
+    allowed.keySet().removeIf(name -> !PolicyChecks.lets(policy, name));
     return allowed;
   }
 
@@ -623,6 +635,7 @@ public final class ClientTasks {
                 .admit(order, offer);
       }
       lastTerms = order.terms();
+      consent.policies().keep(order.jobDigest(), lastTerms.job());
       if (task.id.kind() == TaskId.Kind.TRAIN
           && lastTerms.job().algorithmUsed() instanceof FedBuff buffered) {
         task.lastRound =
@@ -1058,11 +1071,7 @@ public final class ClientTasks {
     } catch (IOException e) {
       LOG.warn("run={} its state is not deleted: {}", run, e.toString());
     }
-    try {
-      storage.account(setup.site()).ended(run);
-    } catch (IOException e) {
-      LOG.warn("run={} its rounds to come stay reserved: {}", run, e.toString());
-    }
+    freeBudget(run);
     if (waitingOffer != null && waitingOffer.getKey().getRunId().equals(run)) {
       waitingOffer = null;
     }

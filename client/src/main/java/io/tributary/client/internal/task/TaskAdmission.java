@@ -321,6 +321,9 @@ public final class TaskAdmission implements JobExaminer {
       if (Outlook.READING.isThatOf(refusal)) {
         return Kind.READING;
       }
+      if (Outlook.UNSUITED.isThatOf(refusal)) {
+        return Kind.UNFIT;
+      }
       return otherwise == Kind.UNFIT && isByBudget(refusal) ? Kind.OVER_BUDGET : otherwise;
     }
 
@@ -488,8 +491,12 @@ public final class TaskAdmission implements JobExaminer {
       account.check(run, roundsBehind, privateTerms(job, policy, training, () -> data, account));
       return new Checked(check, Kind.FITS);
     } catch (TaskRefusedException | UserErrorException e) {
+      // Once the records are counted, a refusal may tell their number.
+      boolean tellsCount =
+          check.usableRows() != null && check.missingColumns().isEmpty() && !isByBudget(e);
       return new Checked(
-          Kinds.with(check, "refusal", e.getMessage()), Checked.kindOf(e, Kind.UNFIT));
+          Kinds.with(check, "refusal", e.getMessage()),
+          Checked.kindOf(e, tellsCount ? Kind.UNFIT_RECORDS : Kind.UNFIT));
     }
   }
 

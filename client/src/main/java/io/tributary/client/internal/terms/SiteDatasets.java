@@ -135,7 +135,11 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
   }
 
   public SitePolicy policyFor(JobSpec job) {
-    return entryFor(job).map(Entry::policy).orElse(sitePolicy);
+    return policyOf(nameIn(job));
+  }
+
+  public SitePolicy policyOf(String name) {
+    return Optional.ofNullable(byName.get(name)).map(Entry::policy).orElse(sitePolicy);
   }
 
   public Optional<DataSource> sourceFor(JobSpec job) {

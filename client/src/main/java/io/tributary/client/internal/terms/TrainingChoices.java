@@ -1,6 +1,7 @@
 package io.tributary.client.internal.terms;
 
 import io.tributary.client.SiteTraining;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
@@ -38,13 +39,15 @@ public final class TrainingChoices {
           ("this site's training.steps is %s but the job has no local.site-steps: the site must"
                   + " remove training.steps, or the job must state the range within which sites may"
                   + " choose")
-              .formatted(training.steps()));
+              .formatted(training.steps()),
+          Outlook.UNSUITED.cause(null));
     }
     if (training.steps() < range.least() || training.steps() > range.most()) {
       throw new TaskRefusedException(
           ("this site's training.steps is %s but the job's local.site-steps are %s to %s: the site"
                   + " must choose a number within them, or the job must widen them")
-              .formatted(training.steps(), range.least(), range.most()));
+              .formatted(training.steps(), range.least(), range.most()),
+          Outlook.UNSUITED.cause(null));
     }
     LocalTraining own = job.local().withSteps(training.steps());
     // A site's own number holds even for few examples.
