@@ -18,8 +18,10 @@ import java.util.stream.IntStream;
  * numbers.
  *
  * @param equalSteps whether a site with more examples trains no longer than the others
+ * @param examplesForAllSteps a site with fewer takes fewer steps in proportion; 0 if none does
  */
-public record CheckedMean(WeightedMean mean, boolean equalSteps) implements Aggregator {
+public record CheckedMean(WeightedMean mean, boolean equalSteps, long examplesForAllSteps)
+    implements Aggregator {
   /** A site is large from so many median claims on. */
   private static final double LARGE = 1.5;
 
@@ -29,16 +31,26 @@ public record CheckedMean(WeightedMean mean, boolean equalSteps) implements Aggr
   /** Their longest mean length after equal steps, in plain median norms. */
   private static final double MOST_NORMS = 4;
 
+  /** For sites whose steps do not follow their data. */
+  public CheckedMean(WeightedMean mean, boolean equalSteps) {
+    this(mean, equalSteps, 0);
+  }
+
   /**
    * The rule by which a job's rounds are folded: its own, checked if it is a weighted mean with
    * both bounds.
    */
   public static Aggregator of(Aggregator rule, LocalTraining local) {
-    return rule instanceof WeightedMean mean
-            && Double.isFinite(mean.maxShare())
-            && Double.isFinite(mean.maxNormRatio())
-        ? new CheckedMean(mean, local.steps() != null && local.siteSteps() == null)
-        : rule;
+    if (!(rule instanceof WeightedMean mean)
+        || !Double.isFinite(mean.maxShare())
+        || !Double.isFinite(mean.maxNormRatio())) {
+      return rule;
+    }
+    // The widest range is that of fine-tuning's defaults, where a site stops after one pass.
+    return local.steps() != null
+            && new SiteSteps(1, LocalTraining.MAX_STEPS).equals(local.siteSteps())
+        ? new CheckedMean(mean, true, (long) local.steps() * local.batchSize())
+        : new CheckedMean(mean, local.steps() != null && local.siteSteps() == null);
   }
 
   @Override
@@ -102,7 +114,8 @@ public record CheckedMean(WeightedMean mean, boolean equalSteps) implements Aggr
       }
       length += asked[i].weight() / total * asked[i].factor() * norms[i];
     }
-    double longest = SiteBound.mostOf(norms, alike, MOST_NORMS);
+    double stepRatio = Math.max(1, (double) examplesForAllSteps / median);
+    double longest = SiteBound.mostOf(norms, alike, MOST_NORMS * stepRatio);
     return (equalSteps && longest > 0 && length > longest)
         || along(spec, asked, smaller) < -MOST_OPPOSED * length;
   }

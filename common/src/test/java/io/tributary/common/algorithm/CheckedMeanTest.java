@@ -100,4 +100,15 @@ class CheckedMeanTest {
     Aggregator trusting = new WeightedMean(Double.POSITIVE_INFINITY, null);
     assertThat(CheckedMean.of(trusting, LocalTraining.ofSteps(0.1, 1, 1))).isSameAs(trusting);
   }
+
+  @ParameterizedTest
+  @CsvSource({"25, true", "2500, false"})
+  void longUpdatesAreHonestOnlyIfTheMedianSiteStopsEarly(int steps, boolean cut) {
+    LocalTraining local =
+        LocalTraining.ofSteps(0.1, 4, steps)
+            .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS));
+    List<FoldInput> inputs = round(0, 10, 2, 9_000, 20);
+    assertThat(fold(CheckedMean.of(BOUNDED, local), inputs))
+        .isEqualTo(fold(BOUNDED, cut ? round(0, 10, 2, 100, 20) : inputs));
+  }
 }
