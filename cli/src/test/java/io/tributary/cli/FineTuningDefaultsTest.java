@@ -3,8 +3,11 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
@@ -17,7 +20,9 @@ import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
+import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.jobs.StoredJobs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -133,5 +138,66 @@ class FineTuningDefaultsTest {
         JobFiles.read(here.write("job.yaml", "{name: a, rounds: 1, model: {from: writer}}"));
     assertThat(List.of(job.local().steps(), job.local().batchSize())).containsExactly(20, 2);
     assertThat(job.server()).isEqualTo(ServerRules.DEFAULT);
+  }
+
+  @Test
+  void aJobTakesThePoolingOfTheWeightsThatItStartsFrom() throws IOException {
+    job("", CLASSES);
+    JsonNode first = here.json("simulate --job ~job.yaml --data ~sites --out ~first");
+    here.write(
+        "job.yaml",
+        "{name: b, rounds: 1, model: {from: m, initial-weights: %s}, %s}"
+            .formatted(first.get("modelDigest"), CLASSES));
+    assertThat(
+            here.json("simulate --job ~job.yaml --data ~sites --initial-weights ~first")
+                .path("initialLoss")
+                .asDouble())
+        .isCloseTo(first.path("finalLoss").asDouble(), within(1e-6));
+  }
+
+  @Test
+  void aRunKeepsWhatAnEarlierReleaseMadeOfItsCheckpoint() throws IOException {
+    TinyChatModel.write(here.directory().resolve("chat"), TinyChatModel.TEMPLATE);
+    Path file = here.write("chat.yaml", "{name: a, rounds: 1, model: {from: chat}}");
+    JobSpec chat = JobFiles.read(file);
+    JobSpec refusedTemplate = withBase(chat, "chat-format", null);
+    assertThat(StoredJobs.continued(file, chat, name -> refusedTemplate))
+        .isEqualTo(refusedTemplate)
+        .isNotEqualTo(chat);
+
+    job("pooling: family", "data: {classes: [bad, good]}");
+    simulated("first");
+    file =
+        here.write(
+            "case.yaml",
+            "{name: a, rounds: 1, model: {from: first}, data: {classes: [GOOD, BAD]}}");
+    JobSpec kept = JobFiles.read(file);
+    JobSpec newHead =
+        Kinds.with(
+            withBase(kept, "classifier", false),
+            "data",
+            Kinds.with(kept.data(), "classes", List.of("GOOD", "BAD")));
+    assertThat(StoredJobs.continued(file, kept, name -> newHead))
+        .isEqualTo(newHead)
+        .isNotEqualTo(kept);
+  }
+
+  private static JobSpec withBase(JobSpec job, String key, Object value) {
+    return Kinds.with(
+        job, "model", Kinds.with(job.model(), "base", Kinds.with(job.model().base(), key, value)));
+  }
+
+  @Test
+  void aCloneTakesTheStepsThatItStatesInFull() throws IOException {
+    JobSpec clone = JobChanges.apply(job("", CLASSES), List.of(), Map.of("local.steps", "200"));
+    assertThat(TunedDefaults.atSite(clone, 3).steps()).isEqualTo(200);
+  }
+
+  @Test
+  void theDefaultStepsKeepTheCheckOfOverlongUpdates() throws IOException {
+    JobSpec job = job("", CLASSES + ", round: {cohort: 5}");
+    CheckedMean rule = (CheckedMean) CheckedMean.of(job.aggregator(), job.local());
+    assertThat(rule.equalSteps()).isTrue();
+    assertThat(rule.examplesForAllSteps()).isEqualTo(160);
   }
 }

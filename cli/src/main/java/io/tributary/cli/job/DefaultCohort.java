@@ -3,10 +3,12 @@ package io.tributary.cli.job;
 import io.tributary.certs.SiteRegister;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.SiteView;
+import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StoredJobs;
 import java.io.PrintWriter;
@@ -37,7 +39,9 @@ public final class DefaultCohort {
                         Path.of(coordinator.home()))
                     .orElseGet(() -> said(enrolled(coordinator), notes)));
     return StoredJobs.continued(
-        job, today, name -> JobReader.of(Path.of(coordinator.home())).spec(name));
+        job,
+        StoredJobs.startingFrom(job, today, () -> startOf(today, coordinator)),
+        name -> JobReader.of(Path.of(coordinator.home())).spec(name));
   }
 
   /**
@@ -61,7 +65,28 @@ public final class DefaultCohort {
                           .orElse(JobFiles.DEFAULT_SITES),
                   notes);
             });
-    return StoredJobs.continued(job, today, name -> coordinator.get().spec(name));
+    JobSpec fitted =
+        StoredJobs.startingFrom(
+            job,
+            today,
+            () ->
+                config
+                    .map(CoordinatorConfig::read)
+                    .flatMap(here -> startOf(today, here))
+                    .or(() -> startOf(today, coordinator.get())));
+    return StoredJobs.continued(job, fitted, name -> coordinator.get().spec(name));
+  }
+
+  private static Optional<ModelConfig> startOf(JobSpec job, CoordinatorConfig coordinator) {
+    return ImportedModels.of(Path.of(coordinator.home())).startOf(job);
+  }
+
+  /** From another machine, only the models of jobs can be found. */
+  private static Optional<ModelConfig> startOf(JobSpec job, AdminClient coordinator) {
+    return coordinator.jobs().stream()
+        .filter(earlier -> job.model().initialWeights().equals(earlier.modelDigest()))
+        .findFirst()
+        .map(earlier -> coordinator.spec(earlier.job()).modelConfig());
   }
 
   private static Optional<Integer> earlier(String name, Path home) {

@@ -5,6 +5,7 @@ import io.tributary.cli.OutputFormat;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
+import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.ParentWatch;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.LiveLine;
@@ -169,6 +170,7 @@ public final class SimulateCommand extends Verb {
 
   @Option(
       names = "--initial-weights",
+      converter = ModelPath.class,
       paramLabel = "DIR",
       description = "The model directory that the job's model.initial-weights names.")
   private Path initialWeights;

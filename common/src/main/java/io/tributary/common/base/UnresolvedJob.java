@@ -170,6 +170,23 @@ public final class UnresolvedJob {
     return job.toString();
   }
 
+  /**
+   * The text of this job with the pooling and the trained tokens of the model that it starts from.
+   *
+   * @param own this job's model without them
+   */
+  public String withDefaultsOf(TransformerConfig source, TransformerConfig own) {
+    ObjectNode job = keys.deepCopy();
+    ObjectNode model = group(job, "model");
+    if (source.head().poolsDirectly() && !own.head().perToken()) {
+      fill(group(model, "head"), "pooling", source.head().pooling().toString());
+    }
+    if (source.tuning().tokens() != null && source.tuning().kind() == own.tuning().kind()) {
+      fill(group(model, "tuning"), "tokens", source.tuning().tokens());
+    }
+    return job.toString();
+  }
+
   private void checked(Runnable reading) {
     try {
       reading.run();

@@ -122,11 +122,21 @@ public final class ImportedModels {
     }
   }
 
-  private ModelDirectory find(JobSpec job) {
+  /** The model of a job's {@code model.initial-weights}, if it is here. */
+  public Optional<ModelConfig> startOf(JobSpec job) {
+    return lookFor(job).map(model -> model.description().config());
+  }
+
+  private Optional<ModelDirectory> lookFor(JobSpec job) {
     String digest = job.model().initialWeights();
     return among(List.of(new UploadedWeights(home).directory(job)), digest)
         .or(() -> among(directories(directory), digest))
-        .or(() -> keptFromJob(digest))
+        .or(() -> keptFromJob(digest));
+  }
+
+  private ModelDirectory find(JobSpec job) {
+    String digest = job.model().initialWeights();
+    return lookFor(job)
         .orElseThrow(
             () ->
                 new UserErrorException(

@@ -1,6 +1,5 @@
 package io.tributary.simulation.run;
 
-import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.client.scoring.ScoringSet;
 import io.tributary.common.analysis.methods.AnalysisState;
@@ -141,7 +140,12 @@ public final class ScenarioRun {
     JobSpec stated =
         StoredJobs.continued(
             job,
-            JobFiles.read(job, () -> sites),
+            StoredJobs.startingFrom(
+                job,
+                JobFiles.read(job, () -> sites),
+                () ->
+                    Optional.ofNullable(scenario.initialWeights)
+                        .map(weights -> new ModelDirectory(weights).description().config())),
             name -> JobReader.of(out.resolve("coordinator")).spec(name));
     if (stated.sites() != null) {
       Require.range("--sites", sites, 1, Partition.MAX_SITES);
@@ -196,7 +200,7 @@ public final class ScenarioRun {
             : null;
     SimulationOptions options = Kinds.with(resolve(out, workers, rows), "test", tested);
     if (scenario.compare) {
-      Baseline.requirePossible(options.job());
+      BaselineRuns.requirePossible(options);
     }
     ScoringSet.OfTexts testTexts =
         scenario.test == null || tested != null

@@ -47,7 +47,7 @@ public final class BaselineRuns {
   private final JobSpec job;
   private final WorkerPool workers;
   private final ScoringProgress progress;
-  private final List<SiteSplit> sites = new ArrayList<>();
+  private final List<SiteSplit> sites;
 
   /** The sites whose updates were aggregated, by round. */
   private final SortedMap<Integer, Set<String>> aggregated = new TreeMap<>();
@@ -58,17 +58,7 @@ public final class BaselineRuns {
     this.job = options.job();
     this.workers = workers;
     this.progress = progress;
-    options
-        .data()
-        .deal(job, options.partition(), options.sites(), options.threadsPerWorker())
-        .forEach(
-            (name, site) -> {
-              if (job.sites() == null || job.sites().contains(name.value())) {
-                sites.add(
-                    SiteSplit.of(
-                        name, job, site.data().get(), () -> SharedMemory.splitSecret(name)));
-              }
-            });
+    this.sites = splits(options);
     for (String json :
         HomeLedger.read(
             options.out().resolve("coordinator"),
@@ -83,6 +73,31 @@ public final class BaselineRuns {
                 .collect(Collectors.toSet()));
       }
     }
+  }
+
+  /** Refuses before the federation has trained what could not be compared after it. */
+  public static void requirePossible(SimulationOptions options) throws IOException {
+    Baseline.requirePossible(options.job());
+    if (options.job().protectsRecords()) { // such a site trains even without a usable record
+      var unusedUnlessRefused = splits(options);
+    }
+  }
+
+  private static List<SiteSplit> splits(SimulationOptions options) throws IOException {
+    JobSpec job = options.job();
+    List<SiteSplit> sites = new ArrayList<>();
+    options
+        .data()
+        .deal(job, options.partition(), options.sites(), options.threadsPerWorker())
+        .forEach(
+            (name, site) -> {
+              if (job.sites() == null || job.sites().contains(name.value())) {
+                sites.add(
+                    SiteSplit.of(
+                        name, job, site.data().get(), () -> SharedMemory.splitSecret(name)));
+              }
+            });
+    return sites;
   }
 
   /** The result does not depend on the number of workers. */

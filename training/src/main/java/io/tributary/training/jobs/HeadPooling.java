@@ -22,8 +22,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Chooses what the classifier of a pretrained encoder reads: as the job says, or as the checkpoint
@@ -31,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class HeadPooling {
+  private static final Logger LOG = LoggerFactory.getLogger(HeadPooling.class);
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
   private static final String SETTINGS = "1_Pooling/config.json";
   private static final Map<String, Pooling> MODES =
       Map.of(
@@ -66,6 +72,15 @@ final class HeadPooling {
     Pooling trained = asTrained(model.base());
     Pooling pooling = stated == null ? trained : stated;
     boolean keepsHead = model.base().classifier() && pooling == trained;
+    if (model.base().classifier() && !keepsHead) {
+      warnOnce(
+          "model.head.pooling is %s, but the trained head of %s reads %s, so a new head starts from chance: leave the key out to keep the trained one"
+              .formatted(pooling, model.base(), trained));
+    } else if (stated == null && pooling == Pooling.FAMILY && embedsSentences(model.base())) {
+      warnOnce(
+          "%s was trained to embed sentences, but this architecture's new head reads only the first token: model.head.pooling: mean may learn better, though it cannot be exported"
+              .formatted(model.base()));
+    }
     BaseModel under = Kinds.with(model.base(), "classifier", keepsHead);
     if (under.architecture() != null) {
       under = Kinds.with(under, "architecture", withHead(under.architecture(), pooling, keepsHead));
@@ -73,6 +88,17 @@ final class HeadPooling {
     return new BaseImport(
         model.edit().base(under).head(Kinds.with(model.head(), "pooling", pooling)).build(),
         base.classes());
+  }
+
+  /** One command reads its job several times. */
+  private static void warnOnce(String warning) {
+    if (WARNED.add(warning)) {
+      LOG.warn("{}", warning);
+    }
+  }
+
+  private static boolean embedsSentences(BaseModel base) {
+    return !base.classifier() && SourceFiles.packedIn(BaseFiles.locate(base)).has(SETTINGS);
   }
 
   private static Pooling asTrained(BaseModel base) {

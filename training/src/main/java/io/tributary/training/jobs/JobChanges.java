@@ -2,6 +2,7 @@ package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OldSpelling;
 import io.tributary.common.config.OneLine;
@@ -44,6 +45,11 @@ public final class JobChanges {
       }
     }
     change(tree, "--set", set);
+    if (TunedDefaults.followsData(job)
+        && (set.containsKey("local.steps") || set.containsKey("local.epochs"))
+        && set.keySet().stream().noneMatch(key -> key.startsWith("local.site-steps"))) {
+      tree.withObjectProperty("local").remove("site-steps"); // stated steps are taken in full
+    }
     if (set.containsKey("sites") && !set.containsKey("round") && !set.containsKey("round.cohort")) {
       followSites(job, tree, set.containsKey("round.quorum"));
     }
