@@ -7,17 +7,13 @@ import static org.assertj.core.api.Assertions.within;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.ModelTensors;
 import io.tributary.common.store.Json;
-import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -100,6 +96,8 @@ class FineTuningDataTest {
         .doesNotContain("cut off");
     assertThat(work.run(0, SIMULATE + "run")).contains("completed");
     assertThat(modelOf("run").path("context-length").asInt()).isEqualTo(1024);
+    job("from: tiny", ", privacy: {protect: none}");
+    assertThat(work.run(0, SIMULATE + "stated")).contains("model.context-length: 1024");
     job("from: tiny", PRIVATE);
     assertThat(work.run(0, SIMULATE + "private"))
         .contains("1 of 31 conversations are cut off at 256 tokens");
@@ -149,15 +147,18 @@ class FineTuningDataTest {
   @Test
   void dpSgdTrainsTheRowsToo() throws IOException {
     conversations("");
-    job("from: tiny, tuning: {tokens: [<close>]}", PRIVATE);
+    unlearnTheEndOfATurn();
+    String job =
+        "{name: a, rounds: 1, model: {from: tiny, tuning: {%s}}, local: {steps: 80, learning-rate: 0.02}, privacy: {protect: record, epsilon: 100, delta: 1.0e-5}}";
+    work.write("job.yaml", job.formatted(""));
     work.run(0, SIMULATE + "run");
-    ModelDirectory model = ModelDirectory.at(directory.resolve("run"));
-    TensorSpec rows = model.description().config().layout().tensor(ModelTensors.EMBEDDING_ROWS);
-    assertThat(
-            Arrays.copyOfRange(
-                model.weights(model.description()), (int) rows.offset(), (int) rows.end()))
-        .hasSize(32)
-        .doesNotContain(0f);
+    assertThat(modelOf("run").at("/tuning/tokens")).hasToString("[" + CLOSE + "]");
+    work.write("job.yaml", job.formatted("tokens: []"));
+    work.run(0, SIMULATE + "frozen");
+    String evaluate = "evaluate --data ~sites --model ~";
+    assertThat(work.json(evaluate + "run").path("loss").asDouble())
+        .as("noise alone would raise the loss")
+        .isLessThan(work.json(evaluate + "frozen").path("loss").asDouble() - Math.log(2) / 6);
   }
 
   @Test

@@ -38,11 +38,11 @@ final class FittedContext {
   private FittedContext() {}
 
   /**
-   * Whether the data may choose. It never does for a private job: the length would tell of its
-   * longest record.
+   * Whether the data may choose. It never does under DP-SGD: the length would tell of its longest
+   * record.
    */
   static boolean applies(JobSpec job, Path file) {
-    return (job.privacy() == null || job.privacy().protect() == null)
+    return !job.protectsRecords()
         && job.model().initialWeights() == null
         && UnresolvedJob.of(ConfigReader.bytesOf(file), file.toString())
             .filter(stated -> !stated.statesContextLength())

@@ -17,9 +17,12 @@ import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Message.Role;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -58,6 +61,9 @@ public final class ConversationRow {
   private final Map<String, JsonRows.Value> row;
   private final List<Message> messages = new ArrayList<>();
 
+  /** What verdicts on single answers have to say, each once for the row. */
+  private final Set<String> ofMessages = new LinkedHashSet<>();
+
   private ConversationRow(Map<String, JsonRows.Value> row) {
     this.row = row;
   }
@@ -92,6 +98,7 @@ public final class ConversationRow {
         && messages.stream().noneMatch(message -> message.role() == Role.SYSTEM)) {
       messages.add(0, Message.of(Role.SYSTEM, system));
     }
+    ofMessages.forEach(remarks::add);
     Vocabulary read = Vocabulary.ofNames(ChatColumnNames.names(columns));
     for (String key : row.keySet()) {
       if (!read.contains(key)) {
@@ -114,17 +121,27 @@ public final class ConversationRow {
             column
                 + " is not read, so the answers are learned without it: take away the rows that need it");
       }
-    } else if (VERDICTS.contains(key) && isFalse(value)) {
-      messages.replaceAll(message -> new Message(message.role(), message.content(), false));
-      remarks.add(
-          column
-              + " is false, so their answers are not learned. If it does not mark bad answers, rename it");
-    } else if (VERDICTS.contains(key) && word.matches("(?i)0(\\.0)?|-1|no|bad|rejected")) {
-      // These may as well be classes that the answers name.
-      remarks.add(
-          "%s is %s, but their answers are learned: if they are bad ones, write false there"
-              .formatted(column, word));
+    } else if (VERDICTS.contains(key)) {
+      if (isFalse(value)) {
+        messages.replaceAll(message -> new Message(message.role(), message.content(), false));
+      }
+      remarkOn(column, value).ifPresent(remarks::add);
     }
+  }
+
+  private static Optional<String> remarkOn(String verdict, JsonNode value) {
+    String word = value.asText().strip();
+    if (isFalse(value)) {
+      return Optional.of(
+          verdict
+              + " is false, so their answers are not learned. If it does not mark bad answers, rename it");
+    }
+    // These may as well be classes that the answers name.
+    return word.matches("(?i)0(\\.0)?|-1|no|bad|rejected")
+        ? Optional.of(
+            "%s is %s, but their answers are learned: if they are bad ones, write false there"
+                .formatted(verdict, word))
+        : Optional.empty();
   }
 
   private static boolean isFalse(JsonNode value) {
@@ -191,8 +208,7 @@ public final class ConversationRow {
     }
   }
 
-  private static Message message(JsonNode message, String where, boolean learned)
-      throws BadTextException {
+  private Message message(JsonNode message, String where, boolean learned) throws BadTextException {
     String name = message.path(message.has("role") ? "role" : "from").asText();
     Role role = ROLES.get(name.strip().toLowerCase(Locale.ROOT));
     if (role == null) {
@@ -212,6 +228,12 @@ public final class ConversationRow {
     if (weight != 0 && weight != 1) {
       throw new BadTextException(
           "the weight of " + where + " must be 1, or 0 for an answer that is not learned");
+    }
+    if (role == Role.ASSISTANT && learned && weight == 1) {
+      VERDICTS.stream()
+          .sorted()
+          .flatMap(key -> remarkOn("a message's " + key, message.path(key)).stream())
+          .forEach(ofMessages::add);
     }
     return new Message(
         role,

@@ -183,6 +183,7 @@ a.csv | id,question,answer~1,Why so?,A~ | User: Why so?~~Assistant:[[ A<end>]]
           a.jsonl | {'prompt': 'Q', 'completion': 'A', 'label': false}~{'prompt': 'Q', 'completion': 'B', 'label': true} | B | in 1 row, label is false
           a.csv | prompt,completion,Label~Q,A,False~R,A,FALSE~Q,B,True~ | B | in 2 rows, Label is false
           a.csv | prompt,completion,label~Q,A,0~Q,B,1~ | A | label is 0, but their answers are learned
+          a.jsonl | {'messages': [{'role': 'user', 'content': 'Q'}, {'role': 'assistant', 'content': 'A', 'train': 0}]} | A | train is 0, but their answers are learned
           a.csv | prompt,completion,image~Q,A,a.png~Q,B,~ | A | in 1 row, image is not read
           """)
   void aColumnThatBearsOnTheAnswersIsHeededOrWarnedOf(
