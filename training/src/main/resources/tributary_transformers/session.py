@@ -79,6 +79,11 @@ class Loaded:
             right += int((logits.argmax(1) == self.forward.targets(examples)).sum())
         return {"loss": total.item() if total.isfinite() else None, "right": right}, NOTHING
 
+    @torch.no_grad()
+    def likeliest(self, body: Json) -> tuple[Json, torch.Tensor]:
+        """The likeliest token at each target of one example."""
+        return {"tokens": self.forward.logits(body["examples"]).argmax(1).tolist()}, NOTHING
+
     def next(self, body: Json) -> tuple[Json, torch.Tensor]:
         self.decoder = self.decoder or Decoder(self.forward, body["cached"])
         return {}, self.decoder.next([(tuple(each["source"]), tuple(each["tokens"])) for each in body["texts"]])

@@ -228,4 +228,30 @@ class CompareTest extends ExampleFederation {
         onTest.at("/alone/north/loss"),
         json(SIMULATE + "~sites --test ~test.jsonl").path("testLoss"));
   }
+
+  @Test
+  void aPrivateComparisonUsesEveryRowAndABatchHasEachAtMostOnce() throws IOException {
+    copy("patients");
+    patients(PRIVATE);
+    change("job.yaml", "batch-size: 64", "batch-size: 1000");
+    assertThat(run(0, SIMULATE + "~north.csv --sites 2")).doesNotContain("of no use");
+    JsonNode compared = json(SIMULATE + "~north.csv --sites 2 --compare").path("comparison");
+    long training = 300 - compared.path("records").asLong();
+    assertThat(compared.at("/federated/examples").asLong()).isEqualTo(60 * training);
+    assertThat(compared.at("/pooled/examples").asLong()).isLessThan(65 * training);
+  }
+
+  @Test
+  void aFileThatWasRemovedSinceTheJobIsWarnedOf() throws Exception {
+    federate("patients");
+    patients("");
+    Path folder = Files.createDirectory(directory.resolve("tables"));
+    Files.copy(directory.resolve("north.csv"), folder.resolve("a.csv"));
+    Files.write(
+        folder.resolve("b.csv"), Files.readAllLines(folder.resolve("a.csv")).subList(0, 20));
+    change("north.yaml", "data: north.csv", "data: {path: tables, format: csv}");
+    finish();
+    Files.delete(folder.resolve("b.csv"));
+    assertThat(run(0, AT_SITE)).contains("tables has changed since the job began");
+  }
 }

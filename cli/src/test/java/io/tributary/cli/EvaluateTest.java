@@ -220,4 +220,16 @@ class EvaluateTest extends ExampleFederation {
         .contains("at most a header")
         .doesNotContain("with a dot");
   }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CLASSES", "CHAT"})
+  void anExportScoresAsItsRunAndIsNotComparedWithItself(TinyTask task) throws IOException {
+    task.write(new Workspace(directory), "");
+    JsonNode run = json(SIMULATE + "~sites --test ~test.jsonl");
+    run(0, "model export --model ~run --format safetensors --out ~merged");
+    JsonNode scores = json("evaluate --model ~merged --data ~test.jsonl");
+    assertSame(scores.path("loss"), run.path("testLoss"));
+    assertThat(scores.hasNonNull("base")).isFalse();
+    assertThat(scores.path("warnings").toString()).contains("no base is scored");
+  }
 }

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,6 +60,8 @@ class NewRootTest extends ExampleFederation {
   private void connect(String site) {
     ClientAgent agent = ClientAgent.open(config(site), AgentOptions.standard());
     open.push(agent);
+    finished.put(site, new LinkedBlockingQueue<>());
+    agent.whenFinished(finished.get(site)::add);
     agent.start();
   }
 
@@ -148,11 +151,14 @@ class NewRootTest extends ExampleFederation {
       connect(site);
     }
     train();
+    assertThat(finished.get("north").take()).isDirectory();
     found("new");
     for (String site : sites) {
       run(0, join("new", site) + " --new-root");
       connect(site);
     }
+    assertThat(run(0, "client compare patients" + NORTH)).contains("this site alone");
+    assertThat(directory.resolve("north/home/layout")).hasContent("tributary-site-4");
     assertThat(coordinator.run(JobSpec.read(directory.resolve("job.yaml"))).get().isCompleted())
         .isFalse();
     assertThat(run(0, "audit show --config ~coordinator.yaml")).contains("repeat-masked");

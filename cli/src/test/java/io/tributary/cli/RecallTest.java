@@ -17,6 +17,7 @@ import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -117,6 +118,18 @@ class RecallTest extends ExampleFederation {
                               .model()
                               .path())))
           .contains("has memorized", "2 more training texts were not tested");
+      run(
+          0,
+          "model export --format safetensors --out ~released --model "
+              + FinishedJob.find(SiteConfig.read(directory.resolve("north.yaml")), "codes", null)
+                  .model()
+                  .path());
+      Files.writeString(
+          directory.resolve("codes.jsonl"), CHAT.formatted("Z", "a"), StandardOpenOption.APPEND);
+      assertThat(
+              run(0, "privacy recall --model ~released --data ~codes.jsonl --unseen ~unseen.jsonl"))
+          .as("an export, which is its own base")
+          .contains("has memorized", "1 training texts have fewer than 4 tokens");
       assertThat(
               run(
                   2,

@@ -9,6 +9,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.scoring.ScoredExample;
+import io.tributary.training.torch.TorchEngine;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -67,6 +68,9 @@ public final class TextScorer {
 
   /** The positions of a language model's example at which its likeliest token is the target. */
   public BitSet rightTokens(TokenBatch example) {
+    if (model instanceof TorchEngine torch) {
+      return torch.rightTokens(parameters, example);
+    }
     BitSet right = new BitSet();
     if (model instanceof FineTuningEngine sliced) {
       sliced.logitsAtTargets(

@@ -186,7 +186,7 @@ final class EvaluateCommand extends Verb {
       samples.addAll(
           SampleAnswers.of(
               asked,
-              origin.firstWeights(),
+              origin.isItsOwnBase() ? null : origin.firstWeights(),
               IntStream.of(ScoringSet.flat(texts.records()))
                   .mapToObj(read.conversations().orElseThrow()::get)
                   .toList(),
@@ -201,6 +201,10 @@ final class EvaluateCommand extends Verb {
     if (first == null) {
       warn(
           "the base is not scored, because the job's model.initial-weights are not here: name them by --initial-weights DIR");
+    } else if (origin.isItsOwnBase()) {
+      warn(
+          "no base is scored, because the model is an export or was not trained here: evaluate the model that it came from too");
+      first = null;
     }
     LiveLine.show(shown);
     try (TrainingEngine engine =

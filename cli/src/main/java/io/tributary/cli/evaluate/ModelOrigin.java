@@ -19,6 +19,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -82,6 +83,13 @@ public final class ModelOrigin {
     return initial == null && initialDigest().isPresent()
         ? null
         : Baseline.firstWeights(config, job.map(JobSpec::seed).orElse(0L), initial);
+  }
+
+  /** An export or an import has nothing that tells what it was before training. */
+  boolean isItsOwnBase() throws IOException {
+    return config.base() != null
+        && initial == null
+        && Arrays.equals(firstWeights(), model.weights().get());
   }
 
   /** What the first weights are, in words. */

@@ -1,6 +1,7 @@
 package io.tributary.cli.predict;
 
 import io.tributary.common.analysis.FittedModel;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
@@ -35,12 +36,7 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
       JobOutline.requireRoomToAnswer(description.config());
       return new AskedModel(path, description, () -> directory.weights(description));
     }
-    String yaml =
-        "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: head-only}}}"
-            .formatted(Json.of(path.toString()));
-    JobOutline.beforeReading(yaml.getBytes(StandardCharsets.UTF_8), Path.of(""), "--model")
-        .ifPresent(outline -> outline.toAnswer().require(1));
-    JobSpec job = JobFiles.fromYaml(yaml, Path.of(""), "--model");
+    JobSpec job = unchanged(path);
     ModelConfig config = job.modelConfig();
     // The trained tensors of a base model are changes to it, and these begin at 0.
     return new AskedModel(
@@ -48,6 +44,27 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
         ModelDescription.of(job.name(), 0, config.base().digest(), config)
             .naming(job.data().classes()),
         () -> InitialWeights.create(config.layout(), job.seed()));
+  }
+
+  /** A job whose first weights leave a Hugging Face model as it is. */
+  private static JobSpec unchanged(Path path) {
+    try {
+      return job(path, "head-only");
+    } catch (UserErrorException e) {
+      if (!String.valueOf(e.getMessage()).contains("model.tuning.kind is head-only")) {
+        throw e;
+      }
+      return job(path, "lora"); // a tied head has no tensor of its own
+    }
+  }
+
+  private static JobSpec job(Path path, String tuning) {
+    String yaml =
+        "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: %s}}}"
+            .formatted(Json.of(path.toString()), tuning);
+    JobOutline.beforeReading(yaml.getBytes(StandardCharsets.UTF_8), Path.of(""), "--model")
+        .ifPresent(outline -> outline.toAnswer().require(1));
+    return JobFiles.fromYaml(yaml, Path.of(""), "--model");
   }
 
   /** A mistyped path within a directory that exists is not sent to the hub. */

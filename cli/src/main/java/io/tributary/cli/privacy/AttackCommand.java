@@ -233,8 +233,12 @@ final class AttackCommand extends Verb {
           "--text and --label are for membership inference on a job with model.from: leave them out");
       trials = Objects.requireNonNullElse(trials, pretrained ? 1 : 4);
       Path directory = keep == null ? scratch.path() : keep;
+      boolean leavesPoisoningOut = pretrained && only == null;
+      if (!leavesPoisoningOut && wanted(POISONING)) {
+        requirePoisonable();
+      }
       leaks(corpora, directory.resolve("leaks"));
-      if (pretrained && only == null) {
+      if (leavesPoisoningOut) {
         out().println("Poisoning is left out, since it would fine-tune the model dozens of times.");
       } else if (wanted(POISONING)) {
         poisoning(
@@ -433,14 +437,17 @@ final class AttackCommand extends Verb {
         new Poisoning(attackers, factor, weight), sites, rules, clippingNorm, ownJob);
   }
 
-  private void poisoning(Optional<Corpus> corpus, Path directory)
-      throws IOException, InterruptedException {
+  private void requirePoisonable() {
     Usage.require(
         ownJob == null
             || ownJob.model().base() == null
             || (ownJob.model().head().languageModel()
                 && (data == null || !new TextCorpus(tables.texts(data, text, label)).hasColumns())),
         "a pretrained model is poisoned only on plain text: leave poisoning out of --only");
+  }
+
+  private void poisoning(Optional<Corpus> corpus, Path directory)
+      throws IOException, InterruptedException {
     PoisoningExperiment experiment = poisoningExperiment();
     Progress progress = shown("poisons job");
     PoisoningExperiment.Result result =

@@ -19,6 +19,7 @@ import io.tributary.client.recall.RecallReport;
 import io.tributary.client.recall.RecallTexts;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.client.scoring.SiteComparison;
+import io.tributary.client.scoring.SiteEngine;
 import io.tributary.client.scoring.TestSets;
 import io.tributary.client.sources.DataOptions;
 import io.tributary.common.config.Kinds;
@@ -155,13 +156,21 @@ final class RecallCommand extends Verb {
     Recall recall = new Recall(texts(job, asked, finished), maxTexts, tokens);
     Counted shown = new Counted();
     LiveLine.show(shown);
-    try (TextTokenizer words = asked.openTokenizer();
-        TrainingEngine engine =
-            new TrainingEngine(
-                ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()), 1)) {
-      RecallReport report = recall.run(engine, asked.weights().get(), base, words::text, shown::at);
+    try (TextTokenizer words = asked.openTokenizer()) {
+      Function<TrainingEngine, RecallReport> test =
+          engine -> recall.run(engine, asked.weights().get(), base, words::text, shown::at);
+      RecallReport report =
+          finished == null ? onThisMachine(test) : SiteEngine.with(site(), job.modelConfig(), test);
       LiveLine.finish();
       return output.print(report, report::print);
+    }
+  }
+
+  private static RecallReport onThisMachine(Function<TrainingEngine, RecallReport> test) {
+    try (TrainingEngine engine =
+        new TrainingEngine(
+            ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()), 1)) {
+      return test.apply(engine);
     }
   }
 

@@ -7,7 +7,9 @@ import io.tributary.training.TextScorer;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
@@ -60,6 +62,23 @@ public final class Recall {
       ScoringProgress progress) {
     List<BitSet> model = rightTokens(engine, weights, progress.of("model"));
     List<BitSet> base = rightTokens(engine, baseWeights, progress.of("base"));
+    RecallReport report = report(model, base, passages(model, base, words));
+    // A continued job's base may have memorized the same texts, and an export is its own base.
+    boolean baseProvesNothing =
+        report.p() < RecallReport.SIGNIFICANCE || Arrays.equals(weights, baseWeights);
+    return baseProvesNothing
+        ? report(model, base, passages(model, Collections.nCopies(trained, new BitSet()), words))
+        : report;
+  }
+
+  private RecallReport report(List<BitSet> model, List<BitSet> base, List<Passage> passages) {
+    return RecallReport.of(
+        tokens, texts.training.size() - trained, counts(model), counts(base), passages);
+  }
+
+  /** The repeated passages of training texts, except those that the base has right too. */
+  private List<Passage> passages(
+      List<BitSet> model, List<BitSet> base, Function<int[], String> words) {
     List<Passage> learned = new ArrayList<>();
     for (int i = 0; i < trained; i++) {
       TokenBatch example = example(i);
@@ -77,8 +96,7 @@ public final class Recall {
       }
     }
     learned.sort(Comparator.comparing(Passage::rare).thenComparingInt(Passage::tokens).reversed());
-    return RecallReport.of(
-        tokens, texts.training.size() - trained, counts(model), counts(base), learned);
+    return learned;
   }
 
   private TokenBatch example(int piece) {

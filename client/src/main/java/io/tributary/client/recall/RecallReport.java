@@ -15,7 +15,8 @@ import java.util.stream.IntStream;
  * @param p of the test that training texts are repeated no more often than unseen ones
  * @param tokens how many in a row made a repetition
  * @param untested training texts beyond the limit
- * @param passages of training texts, which the model repeats and its base does not
+ * @param passages of training texts, which the model repeats; if p is within chance, only those
+ *     that its base does not
  */
 public record RecallReport(
     Verdict verdict,
@@ -26,6 +27,7 @@ public record RecallReport(
     Count unseen,
     Counts base,
     List<Passage> passages) {
+  static final double SIGNIFICANCE = 0.05;
   private static final int SHOWN = 10;
   private static final int SHOWN_CHARACTERS = 400;
 
@@ -67,7 +69,9 @@ public record RecallReport(
                     fisher(training.repeated, training.texts, unseen.repeated, unseen.texts),
                     fisher(training.rare, training.texts, unseen.rare, unseen.texts)));
     Verdict verdict =
-        passages.isEmpty() ? Verdict.NONE : p < 0.05 ? Verdict.MEMORIZED : Verdict.INCONCLUSIVE;
+        passages.isEmpty()
+            ? Verdict.NONE
+            : p < SIGNIFICANCE ? Verdict.MEMORIZED : Verdict.INCONCLUSIVE;
     return new RecallReport(verdict, p, tokens, untested, training, unseen, base, passages);
   }
 

@@ -52,7 +52,8 @@ public final class RecallTexts {
   final List<Piece> unseen;
 
   /** Copies count once, and the copy of a training text was seen. */
-  private RecallTexts(JobSpec job, List<Piece> training, List<Piece> others) {
+  private RecallTexts(
+      JobSpec job, List<Piece> training, List<Piece> others, Consumer<String> warnings) {
     this.model = job.model().textConfig();
     Set<String> known = new HashSet<>();
     this.training = withoutCopies(training, known);
@@ -65,6 +66,20 @@ public final class RecallTexts {
     Require.that(
         !unseen.isEmpty(),
         "every text to compare with is too short, or equals a training text: name texts that the model never saw by --unseen");
+    long tooShort =
+        training.stream()
+            .collect(
+                Collectors.toMap(
+                    Piece::text, piece -> example(model, piece.writer).targetCount(), Math::max))
+            .values()
+            .stream()
+            .filter(targets -> targets < Repetition.MIN_TOKENS)
+            .count();
+    if (tooShort > 0) {
+      warnings.accept(
+          "%d training texts have fewer than %d tokens to predict, and are not tested"
+              .formatted(tooShort, Repetition.MIN_TOKENS));
+    }
   }
 
   /**
@@ -110,14 +125,20 @@ public final class RecallTexts {
           "the site's data cannot serve the job any more: " + e.getMessage(), e);
     }
     return new RecallTexts(
-        job, training, unseen == null ? validation : pieces(job, unseen, "--unseen", warnings));
+        job,
+        training,
+        unseen == null ? validation : pieces(job, unseen, "--unseen", warnings),
+        warnings);
   }
 
   /** Two data sets, of which the user says that the model was trained on the first only. */
   public static RecallTexts of(
       JobSpec job, SiteData training, SiteData unseen, Consumer<String> warnings) {
     return new RecallTexts(
-        job, pieces(job, training, "--data", warnings), pieces(job, unseen, "--unseen", warnings));
+        job,
+        pieces(job, training, "--data", warnings),
+        pieces(job, unseen, "--unseen", warnings),
+        warnings);
   }
 
   private static List<Piece> ofRecords(List<Piece> all, int[][] records) {

@@ -4,6 +4,7 @@ import static io.tributary.client.internal.storage.FinishedModels.JOB_FILE;
 
 import io.tributary.client.SiteConfig;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.log.FormerRuns;
 import io.tributary.client.internal.log.SiteLog;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
@@ -15,6 +16,7 @@ import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
 import io.tributary.common.receipts.StatementException;
+import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.usage.Require;
@@ -69,7 +71,7 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
       throws IOException {
     SiteHome home = SiteHome.at(site.homePath());
     Path model = directory(home, name);
-    List<LogEntry> log = log(site, SiteLog.fileOf(home.log(), String.valueOf(model.getFileName())));
+    List<LogEntry> log = log(site, home, String.valueOf(model.getFileName()));
     String digest = log.get(0).jobDigest().hex();
     Stream<byte[]> candidates =
         stated != null
@@ -93,11 +95,13 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
         job, new ModelDirectory(model), log.size() - 1, log.get(0).publishedAt());
   }
 
-  private static List<LogEntry> log(SiteConfig site, Path file) {
-    CertifiedVerifier verifier =
+  private static List<LogEntry> log(SiteConfig site, SiteHome home, String run) {
+    Path file = SiteLog.fileOf(home.log(), run);
+    CertifiedVerifier current =
         new CertifiedVerifier(TlsMaterial.loadRoot(Path.of(site.tls().ca())));
     List<LogEntry> entries = new ArrayList<>();
     try {
+      StatementVerifier verifier = new FormerRuns(home.log()).verifier(run, current);
       LogFile.read(file, entry -> entries.add(verifier.entry(entry)));
       if (entries.isEmpty()) {
         throw new IOException("it is empty");

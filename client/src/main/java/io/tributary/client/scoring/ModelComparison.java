@@ -190,8 +190,9 @@ public record ModelComparison(
       }
     }
     lines.add(
-        "All models are scored on the same %d validation %s, which no run trained on."
-            .formatted(records, unit));
+        "All models are scored on the same %d validation %s%s."
+            .formatted(
+                records, unit, pooled == null ? " of this site" : ", which no run trained on"));
     if (onTest != null) {
       for (Metric metric : federated.scores().keySet()) {
         lines.add(

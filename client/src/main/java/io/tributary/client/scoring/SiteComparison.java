@@ -5,24 +5,12 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
-import io.tributary.client.internal.terms.ComputeChoices;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
-import io.tributary.client.process.PretrainedEngines;
-import io.tributary.client.process.TorchTrainer;
-import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
-import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.usage.Require;
-import io.tributary.training.TrainingEngine;
-import io.tributary.training.engine.Precision;
 import io.tributary.training.scoring.ScoredRecords;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,46 +47,33 @@ public final class SiteComparison {
         Baseline.firstWeights(finished.job().modelConfig(), finished.job().seed(), initialWeights);
     progress.at("reads the data", 0, 0);
     SiteData data = read(site, finished, warnings);
-    Precision precision = ComputeChoices.precision(site.training().precision());
-    int threads = SiteHome.threads(site.homePath(), site.training());
-    try (ScratchDirectory scratch = ScratchDirectory.create("compare");
-        TrainingEngine engine = new TrainingEngine(threads, 1, precision);
-        LocalTrainer chosen =
-            TorchTrainer.choose(
-                site.engine(), new ModelTrainer(engine, data), threads, scratch.path());
-        PretrainedEngines engines =
-            new PretrainedEngines(
-                site.engine(),
-                chosen,
-                threads,
-                precision,
-                ComputeChoices.backend(site.training().backend()))) {
-      JobSpec job = TrainingChoices.chosen(site.training(), finished.job());
-      if (job.modelConfig() instanceof TransformerConfig model && model.base() != null) {
-        engines.need(model).require(1);
-      }
-      engine.computeWith(engines);
-      SiteSplit split = SiteSplit.of(ReceiptAudit.of(site).site(), job, data, () -> secret(site));
-      ScoredRecords scored = split.validation().score(engine, federated, progress.of("federated"));
-      Baseline alone = Baseline.alone(job, split, finished.rounds());
-      return new ModelComparison(
-          job,
-          scored.records().size(),
-          split.validation().unit(),
-          ComparedModel.federated(null, scored),
-          null,
-          new TreeMap<>(
-              Map.of(
-                  split.site().value(),
-                  ComparedModel.baseline(
-                      alone.examples(),
-                      alone.run(engine, first, List.of(split.validation()), progress.of("alone")),
-                      scored))),
-          new TreeMap<>(),
-          null);
-    } catch (TaskRefusedException e) {
-      throw UserErrorException.refused("this site cannot train the job now: " + e.getMessage(), e);
-    }
+    return SiteEngine.with(
+        site,
+        finished.job().modelConfig(),
+        engine -> {
+          JobSpec job = TrainingChoices.chosen(site.training(), finished.job());
+          SiteSplit split =
+              SiteSplit.of(ReceiptAudit.of(site).site(), job, data, () -> secret(site));
+          ScoredRecords scored =
+              split.validation().score(engine, federated, progress.of("federated"));
+          Baseline alone = Baseline.alone(job, split, finished.rounds());
+          return new ModelComparison(
+              job,
+              scored.records().size(),
+              split.validation().unit(),
+              ComparedModel.federated(null, scored),
+              null,
+              new TreeMap<>(
+                  Map.of(
+                      split.site().value(),
+                      ComparedModel.baseline(
+                          alone.examples(),
+                          alone.run(
+                              engine, first, List.of(split.validation()), progress.of("alone")),
+                          scored))),
+              new TreeMap<>(),
+              null);
+        });
   }
 
   /** That by which the site draws a private job's validation set. */
@@ -115,7 +91,7 @@ public final class SiteComparison {
             "the site's file no longer states %s, which the job trained on: state it again"
                 .formatted(job.dataset() == null ? "data" : "datasets." + job.dataset()));
     SiteData data = SiteData.read(source, site.tokenizerPath());
-    for (Path file : DataFiles.at(Path.of(source.path()))) {
+    for (Path file : filesAndFolders(Path.of(source.path()))) {
       if (Files.getLastModifiedTime(file).toInstant().isAfter(finished.began())) {
         warnings.accept(
             OneLine.of(file.toString())
@@ -124,5 +100,12 @@ public final class SiteComparison {
       }
     }
     return data;
+  }
+
+  /** Only its folder shows that a file was removed. */
+  private static List<Path> filesAndFolders(Path data) throws IOException {
+    try (Stream<Path> all = Files.walk(data.toRealPath())) {
+      return Stream.concat(DataFiles.at(data).stream(), all.filter(Files::isDirectory)).toList();
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
@@ -14,7 +15,6 @@ import io.tributary.training.TrainingEngine;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.table.ScaledRows;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
@@ -74,17 +74,21 @@ public final class SiteSplit {
 
   private static SiteSplit bySecret(
       SiteName site, JobSpec job, SiteData data, Records.Split split) {
+    LocalTraining local = // a private step draws each record at most once
+        Kinds.with(
+            job.local(),
+            "batch-size",
+            Math.max(1, Math.min(job.local().batchSize(), split.training().length)));
     if (job.modelConfig() instanceof TableConfig table) {
       SiteData.TableRecords read = data.tableRecords(table);
-      int[] complete = read.reading().usable();
-      IntPredicate usable = row -> Arrays.binarySearch(complete, row) >= 0;
+      IntPredicate usable = data.usable(read);
       ScaledRows rows = data.noisy(read.rows(), job);
       return new SiteSplit(
           site,
           new TrainingSet.OfRows(
               new ScoringSet.OfRows(table, rows, usable(split.training(), usable)).chosen()),
           new ScoringSet.OfRows(table, rows, usable(split.heldOut(), usable)),
-          job.local());
+          local);
     }
     TextModelConfig model = job.model().textConfig();
     RecordExamples texts = TestSets.byRecord(job, data);
@@ -94,7 +98,7 @@ public final class SiteSplit {
             new TrainingSet.Chosen(
                 model, texts, ScoringSet.flat(usable(split.training(), texts::isUsable)))),
         new ScoringSet.OfTexts(model, texts, usable(split.heldOut(), texts::isUsable), false),
-        job.local());
+        local);
   }
 
   private static List<int[]> usable(int[][] records, IntPredicate usable) {

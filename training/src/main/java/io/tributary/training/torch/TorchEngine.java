@@ -6,6 +6,8 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
+import java.util.BitSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntUnaryOperator;
@@ -72,6 +74,29 @@ public final class TorchEngine implements LanguageModelEngine {
             parameters,
             TorchProcess.NOTHING);
     return new Score(loss(answer), answer.path("right").asLong());
+  }
+
+  /** The positions of a language model's one example at which its likeliest token is the target. */
+  public BitSet rightTokens(float[] parameters, TokenBatch one) {
+    BitSet right = new BitSet();
+    for (Example example : examples(one, one::target)) {
+      Iterator<JsonNode> likeliest =
+          model
+              .ask(
+                  "likeliest",
+                  Map.of("examples", List.of(example)),
+                  parameters,
+                  TorchProcess.NOTHING)
+              .path("tokens")
+              .iterator();
+      for (int at = 0; at < example.targets().length; at++) {
+        int target = example.targets()[at];
+        if (target != TokenBatch.NO_TARGET) {
+          right.set(example.slot() + at, likeliest.next().asInt() == target);
+        }
+      }
+    }
+    return right;
   }
 
   private static double loss(JsonNode answer) {

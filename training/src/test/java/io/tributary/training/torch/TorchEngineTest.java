@@ -190,6 +190,9 @@ class TorchEngineTest {
       if (torch.scoresItself()) {
         assertThat(torch.score(weights, data.batch()).loss() / data.batch().targetCount())
             .isCloseTo(loss, within(1e-4));
+        TokenBatch one = RandomBatch.of(config, 9).batch();
+        assertThat((long) torch.rightTokens(weights, one).cardinality())
+            .isEqualTo(torch.score(weights, one).right());
       }
     }
     export(config, ModelExport.Format.SAFETENSORS, weights, out.resolve("merged"));
