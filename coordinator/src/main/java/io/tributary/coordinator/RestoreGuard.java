@@ -289,7 +289,7 @@ public final class RestoreGuard {
             ledger.setJobState(
                 job.runId(),
                 JobState.STOPPED,
-                "stopped: the coordinator was restored from a backup"
+                "the coordinator was restored from a backup"
                     + (resubmit
                         ? "; job " + successors.get(job.name()) + " takes its place"
                         : "")));

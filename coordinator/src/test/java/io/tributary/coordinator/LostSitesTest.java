@@ -330,6 +330,10 @@ class LostSitesTest {
     submit("study", "sites: [north, suoth]");
     assertThat(view("study").state()).isEqualTo("failed");
     assertThat(view("study").reason()).contains("suoth: no site of this name");
+    now(core.jobs().stop("study"));
+    assertThat(view("study").sites()).containsExactly("north");
+    assertThat(view("study").missingSites()).containsOnlyKeys("suoth");
+    assertThat(view("study").missingSites().get("suoth")).startsWith("no site of this name");
   }
 
   @Test

@@ -41,6 +41,9 @@ final class CoordinatorRestoreCommand extends Verb {
           .forEach(
               (job, next) ->
                   out().printf("Job %s is stopped, and job %s takes its place.%n", job, next));
+      out()
+          .println(
+              "Where a job was paused or had too few sites, its successor waits for `tributary job resume`.");
     } else {
       stopped = RestoreGuard.accept(coordinator, Clock.systemUTC());
     }

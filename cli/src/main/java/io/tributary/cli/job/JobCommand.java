@@ -199,9 +199,12 @@ final class JobCommand extends Noun {
           out -> {
             JobTexts.checks(out, checks, spec.protectsRecords());
             out.printf(
-                "%n%s of %s connected sites could take part; round.quorum is %s. Nothing was"
+                "%n%s of %s %s sites could take part; round.quorum is %s. Nothing was"
                     + " trained.%n",
-                able, checks.size(), spec.round().quorum());
+                able,
+                checks.size(),
+                spec.namedSites().isEmpty() ? "connected" : "named",
+                spec.round().quorum());
           });
       return able >= spec.round().quorum() ? 0 : Kind.REFUSED.exitCode();
     }

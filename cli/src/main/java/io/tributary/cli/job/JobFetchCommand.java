@@ -84,7 +84,13 @@ final class JobFetchCommand extends JobCommand.OneJob {
       return;
     }
     if (!job.state().equals("completed")) {
-      text.println("The job is " + job.state() + ", so this is its newest checkpoint.");
+      text.println(
+          "The job is "
+              + job.state()
+              + ", so this is its newest checkpoint."
+              + (spec.keep() == JobSpec.Keep.BEST
+                  ? " It may not be the best: only a completed job follows keep: best."
+                  : ""));
     }
     if (!Files.exists(directory.resolve(ModelDirectory.DESCRIPTION_FILE))) {
       return;

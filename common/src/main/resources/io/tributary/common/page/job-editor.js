@@ -65,6 +65,11 @@ export class JobEditor {
     this.#setEdited(true);
   }
 
+  /** Replaces the verdict until the draft changes. @param {string} text */
+  warn(text) {
+    this.#judge(text, 'warn');
+  }
+
   /** The draft if it is right. Else the focus goes to what is wrong. */
   async valid() {
     const draft = await this.#check();

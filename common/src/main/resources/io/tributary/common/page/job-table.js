@@ -16,7 +16,7 @@ import {el, localTime, marked} from './dom.js';
  * @property {Record<string, string>} missingSites
  * @property {string} [owner]
  * @property {string} submittedAt
- * @property {{name: string, value?: number, loss?: number, noisy: boolean}} [score]
+ * @property {{name: string, value?: number, loss?: number, noisy: boolean, caveat?: string}} [score]
  */
 
 const MAX_NAMES = 4;
@@ -52,7 +52,7 @@ function sites({sites: present, missingSites}) {
 const COLUMNS = [
   {name: 'job', key: row => row.job, cell: row => [el('a', {href: '#job=' + row.job}, row.job), note(row.purpose)]},
   {name: 'state', key: row => row.state, cell: state},
-  {name: 'score', key: row => row.score?.value, cell: ({score}) => score?.value === undefined ? [] : [figure(score.value), note(score.name)]},
+  {name: 'score', key: row => row.score?.value, cell: ({score}) => score?.value === undefined ? [] : [figure(score.value), note(score.caveat ? `${score.name}, ${score.caveat}` : score.name)]},
   {name: 'loss', key: row => row.score?.loss, cell: ({score}) => score?.loss === undefined ? [] : [figure(score.loss), note(score.noisy ? 'with noise' : '')]},
   {name: 'task', key: row => row.kind, cell: row => [row.kind, note(row.dataset && 'on ' + row.dataset)]},
   {name: 'sites', key: row => row.sites.length, cell: sites},

@@ -72,6 +72,8 @@ function build(place, templates) {
     if (!job) return;
     activity.show('Asking the sites…');
     const checks = Object.entries(await post('v1/check', job));
+    const unable = checks.filter(([, check]) => check.refusal).length;
+    if (unable > 0) editor.warn(`${unable} of ${checks.length} sites cannot take part. The job starts only if the others make its quorum.`);
     answers.append(checks.length > 0 ? table(['site', 'answer'], checks.map(row)) : 'No site is connected.');
   }
 

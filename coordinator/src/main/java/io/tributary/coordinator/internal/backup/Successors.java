@@ -95,6 +95,8 @@ public final class Successors {
           JobState.PAUSED,
           before
               .reason()
+              .replaceFirst(
+                  "^" + JobRow.STRANDED, "$0 for job " + before.name() + ", which it replaces")
               .replace("job resume " + before.name() + "`", "job resume " + spec.name() + "`"));
     }
   }

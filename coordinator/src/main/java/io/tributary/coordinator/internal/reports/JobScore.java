@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
@@ -27,9 +28,15 @@ import org.slf4j.LoggerFactory;
  * @param name of the value, such as accuracy
  * @param value absent if the job reports only a loss
  * @param noisy whether differential privacy has added noise to the loss
+ * @param caveat why the value flatters the model, if it does
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-public record JobScore(String name, @Nullable Double value, @Nullable Double loss, boolean noisy) {
+public record JobScore(
+    String name,
+    @Nullable Double value,
+    @Nullable Double loss,
+    boolean noisy,
+    @Nullable String caveat) {
   private static final Logger LOG = LoggerFactory.getLogger(JobScore.class);
 
   static Optional<JobScore> ofNewest(JobSpec job, List<RoundRecord> history) {
@@ -75,12 +82,12 @@ public record JobScore(String name, @Nullable Double value, @Nullable Double los
     Optional<BoostedTrees.Validation> found = Optional.ofNullable(trees.validation());
     return found
         .map(BoostedTrees.Validation::classification)
-        .map(of -> new JobScore("accuracy", of.accuracy(), loss, false))
+        .map(of -> new JobScore("accuracy", of.accuracy(), loss, false, null))
         .or(
             () ->
                 found
                     .map(BoostedTrees.Validation::regression)
-                    .map(of -> new JobScore("RMSE", of.rmse(), null, false)));
+                    .map(of -> new JobScore("RMSE", of.rmse(), null, false, null)));
   }
 
   private static Optional<JobScore> first(JobSpec job, Stream<RoundRecord> records) {
@@ -96,7 +103,14 @@ public record JobScore(String name, @Nullable Double value, @Nullable Double los
                     JobFigures.scoreName(job),
                     JobFigures.score(record),
                     record.heldOut().loss(),
-                    job.protectsRecords()));
+                    job.protectsRecords(),
+                    caveat(record.heldOut().scores())));
+  }
+
+  /** With a rare class, a useless model has a high accuracy. */
+  private static @Nullable String caveat(@Nullable Scores scores) {
+    String verdict = scores == null ? null : scores.againstMajority();
+    return verdict != null && verdict.startsWith("no ") ? "no better than the majority" : null;
   }
 
   private static <T> Stream<T> backwards(List<T> list) {

@@ -111,6 +111,16 @@ final class JobAnswers {
     return true;
   }
 
+  /** Writes down which sites are unknown, so that a job that has failed for them still says so. */
+  void keepStrangers() {
+    for (SiteName site : candidates()) {
+      if (membership.isStranger(site)) {
+        boolean unusedNews =
+            keep(new AnswerRow(site, AnswerRow.Kind.DECLINED, Membership.STRANGER));
+      }
+    }
+  }
+
   /** Counts an event about a site, and returns whether the operator may still be called. */
   boolean mayCallOperator(SiteName site) {
     return events.merge(site, 1, Integer::sum) <= MAX_EVENTS;
@@ -162,9 +172,7 @@ final class JobAnswers {
       // Scripts of earlier releases may invite the sites of analysis.sites after they have
       // submitted.
       boolean mayBeInvited = job.spec().sites() == null && of(site).kind() == AnswerRow.Kind.NONE;
-      return new Standing(
-          mayBeInvited ? Kind.AWAY : Kind.DECLINED,
-          "no site of this name has a certificate or an invitation, see `tributary certs list`");
+      return new Standing(mayBeInvited ? Kind.AWAY : Kind.DECLINED, Membership.STRANGER);
     }
     if (asked.contains(site) && membership.isConnected(site)) {
       return new Standing(Kind.ASKED, "no answer yet, perhaps it is reading its data");

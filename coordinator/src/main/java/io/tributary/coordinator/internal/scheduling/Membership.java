@@ -19,6 +19,9 @@ public final class Membership {
     SERVING
   }
 
+  static final String STRANGER =
+      "no site of this name has a certificate or an invitation, see `tributary certs list`";
+
   private final Ledger ledger;
   private final EjectedSites ejected;
   private final Set<SiteName> seen = new HashSet<>();

@@ -198,6 +198,7 @@ final class SiteWait {
                 job.spec().protectsRecords()
                     ? ". `tributary job stop` frees the privacy budget that this one has reserved"
                     : "");
+    answers.keepStrangers();
     close();
     runner.pause(JobRow.STRANDED); // sites hear this, and not each other's reasons
   }

@@ -226,8 +226,13 @@ public final class Sites {
     checks.put(id, check);
     if (!job.namedSites().isEmpty()) {
       check.awaited().removeIf(site -> !job.namedSites().contains(site.value()));
-      job.namedSites()
-          .forEach(site -> check.answers().put(site, new SiteCheck(null, "not connected")));
+      jobs.membership().refresh();
+      for (String site : job.namedSites()) {
+        boolean unknown = jobs.membership().isStranger(new SiteName(site));
+        check
+            .answers()
+            .put(site, new SiteCheck(null, unknown ? Membership.STRANGER : "not connected"));
+      }
     }
     if (job.modelConfig() instanceof TableConfig table) {
       table.features().forEach(feature -> check.columns().add(feature.name()));

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.views;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.round.Attendance;
 import java.util.List;
@@ -21,14 +22,21 @@ import java.util.TreeSet;
  */
 public record JobSites(List<String> taking, SortedMap<String, String> missing) {
   public static JobSites of(Ledger ledger, JobRow job) {
-    boolean ended = job.state().isEnded();
+    // A job that has ended before any work was done blames no site that had accepted it.
+    boolean ended =
+        job.state() == JobState.COMPLETED
+            || (job.state().isEnded() && !ledger.contributors(job.runId()).isEmpty());
     SortedSet<String> taking = new TreeSet<>();
     SortedMap<String, String> missing = new TreeMap<>();
     for (AnswerRow answer : ledger.answers(job.runId())) {
       String site = answer.site().value();
       switch (answer.kind()) {
         case NONE ->
-            missing.put(site, ended ? "it was not connected, or never answered" : "no answer yet");
+            missing.put(
+                site,
+                job.state().isEnded()
+                    ? "it was not connected, or never answered"
+                    : "no answer yet");
         case DECLINED, UNDECIDED, RESTING -> missing.put(site, answer.reason());
         case ACCEPTED -> {
           if (ended) {

@@ -206,7 +206,7 @@ public final class JobViews {
         null,
         null,
         head.map(ModelRow::digest).orElse(null),
-        new BoundedSites(ledger, row).among(sites(records, connected)),
+        new BoundedSites(ledger, row).among(sites(row, records, connected)),
         records.subList(Math.max(0, records.size() - JobStatus.MAX_HISTORY), records.size()),
         records.stream().mapToLong(RoundRecord::bytesUp).sum(),
         records.stream().mapToLong(RoundRecord::bytesDown).sum(),
@@ -215,8 +215,9 @@ public final class JobViews {
         row.spec().analysis() == null ? null : true);
   }
 
-  /** Who took part in the last round, and who is there now. */
-  private List<JobStatus.Site> sites(List<RoundRecord> records, SortedSet<SiteName> there) {
+  /** Who took part in the last round, and which of the job's sites are there now. */
+  private List<JobStatus.Site> sites(
+      JobRow row, List<RoundRecord> records, SortedSet<SiteName> there) {
     Map<String, JobStatus.Site> sites = new TreeMap<>();
     if (!records.isEmpty()) {
       for (RoundRecord.Site site : records.get(records.size() - 1).sites()) {
@@ -227,9 +228,12 @@ public final class JobViews {
                 site.site(), here, site.state(), null, null, site.reason(), site.rejoins()));
       }
     }
+    List<String> named = row.spec().namedSites();
     for (SiteName site : there) {
-      sites.putIfAbsent(
-          site.value(), new JobStatus.Site(site.value(), true, "idle", null, null, null, 0));
+      if (named.isEmpty() || named.contains(site.value())) {
+        sites.putIfAbsent(
+            site.value(), new JobStatus.Site(site.value(), true, "idle", null, null, null, 0));
+      }
     }
     return List.copyOf(sites.values());
   }
