@@ -222,7 +222,8 @@ class CompareTest extends ExampleFederation {
             run.path("testLoss").asDouble() - onTest.at("/pooled/loss").asDouble(), within(1e-5));
     assertThat(directory.resolve("run/report.html"))
         .content()
-        .contains("On the 30 texts of the test set");
+        .contains("On the 30 texts of the test set", "By accuracy, on 30 texts of the test set")
+        .contains("undecided (fewer than 10 records)");
     Files.delete(directory.resolve("sites/south.jsonl"));
     assertSame(
         onTest.at("/alone/north/loss"),

@@ -230,6 +230,13 @@ class EvaluateTest extends ExampleFederation {
     JsonNode scores = json("evaluate --model ~merged --data ~test.jsonl");
     assertSame(scores.path("loss"), run.path("testLoss"));
     assertThat(scores.hasNonNull("base")).isFalse();
+    run(0, "model export --model ~run --format peft --out ~adapter");
+    assertSame(
+        json("evaluate --model ~adapter --data ~test.jsonl").path("loss"), run.path("testLoss"));
+    if (task == TinyTask.CLASSES) {
+      assertSame(scores.at("/constant/p"), run.at("/testScores/majorityP"));
+      assertSame(scores.at("/constant/accuracy"), run.at("/testScores/majorityAccuracy"));
+    }
     assertThat(scores.path("warnings").toString()).contains("no base is scored");
   }
 }

@@ -27,10 +27,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FineTuningDefaultsTest {
   private static final String CLASSES = "data: {classes: [bad, good]}";
@@ -199,5 +202,24 @@ class FineTuningDefaultsTest {
     CheckedMean rule = (CheckedMean) CheckedMean.of(job.aggregator(), job.local());
     assertThat(rule.equalSteps()).isTrue();
     assertThat(rule.examplesForAllSteps()).isEqualTo(160);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classification", "multi-label", "regression"})
+  void aDraftRemembersTheColumnOfItsLabels(String objective) throws IOException {
+    for (String site : List.of("a", "b")) {
+      here.write(
+          "stars/" + site + ".csv",
+          IntStream.range(0, 30)
+              .mapToObj(row -> site + row + "," + row % 3 + ",x\n")
+              .collect(Collectors.joining("", "text,stars,other\n", "")));
+    }
+    here.run(
+        0,
+        "job new --from ~stars --text text --label stars --model ~m --out ~draft.yaml --objective "
+            + objective);
+    here.run(0, "simulate --job ~draft.yaml --data ~stars --rounds 1 --out ~run");
+    assertThat(here.json("evaluate --model ~run --data ~stars/a.csv").path("records").asInt())
+        .isEqualTo(30);
   }
 }

@@ -6,6 +6,7 @@ import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
@@ -101,7 +102,7 @@ public final class ModelOrigin {
       return "the same network with untrained weights";
     }
     return model.description().textConfig().head().languageModel() || config.base().classifier()
-        ? "the pretrained model before fine-tuning"
+        ? OneLine.of(config.base().name()) + ", as it was before this job"
         : "the pretrained model with an untrained head, so it only guesses";
   }
 

@@ -30,8 +30,11 @@ public final class FineTuningDraft {
    */
   private static final int TEXTS_A_CLASS = 2;
 
-  /** What the command line says of the task; a null objective follows from the labels. */
-  record Wanted(Objective objective, boolean pairs) {}
+  /**
+   * What the command line says of the task; a null objective follows from the labels, and a null
+   * label column is detected.
+   */
+  record Wanted(Objective objective, boolean pairs, String label) {}
 
   private FineTuningDraft() {}
 
@@ -56,6 +59,13 @@ public final class FineTuningDraft {
       throw usage("pairs need two columns: name them, as by --text FIRST --text SECOND");
     }
     String data = data(task, objective, pairs ? ", pairs: true}\n" : "}\n", from);
+    if (wanted.label() != null && !wanted.label().equals("label")) { // for simulate and evaluate
+      String column = "label: {name: " + Word.yaml(wanted.label());
+      data =
+          objective == Objective.REGRESSION
+              ? column + ", " + data.substring("label: {".length())
+              : column + "}, " + data;
+    }
     String jobName = jobName(name, from);
     requireValid(jobName, sites == null ? 2 : sites);
     return """

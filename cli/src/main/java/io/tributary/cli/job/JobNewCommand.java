@@ -147,7 +147,12 @@ final class JobNewCommand extends Verb {
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
             FineTuningDraft.of(
-                corpus, from, new FineTuningDraft.Wanted(objective, pairs), model, name, sites),
+                corpus,
+                from,
+                new FineTuningDraft.Wanted(objective, pairs, label),
+                model,
+                name,
+                sites),
             "its classes or its scaling come from your texts.");
       }
     }

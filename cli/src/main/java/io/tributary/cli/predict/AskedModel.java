@@ -13,6 +13,7 @@ import io.tributary.common.store.Json;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.JobOutline;
+import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.tokens.TextTokenizer;
@@ -70,7 +71,7 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
   /** A mistyped path within a directory that exists is not sent to the hub. */
   private static boolean isHuggingFace(Path path) {
     return Files.exists(path)
-        ? Files.exists(path.resolve("config.json"))
+        ? (Files.exists(path.resolve("config.json")) || AdapterConfig.isIn(path))
             && !Files.exists(path.resolve(ModelDirectory.DESCRIPTION_FILE))
         : Hub.isName(path.toString()) && !Files.exists(path.getName(0));
   }

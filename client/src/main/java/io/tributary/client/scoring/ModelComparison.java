@@ -86,9 +86,17 @@ public record ModelComparison(
   /** The same for a report, with a plot of each score's differences. */
   public List<Sheet.Section> sections() {
     List<Sheet.Section> sections = new ArrayList<>();
-    federated.scores().keySet().forEach(metric -> sections.add(plot(metric)));
+    federated.scores().keySet().forEach(metric -> sections.add(plot(metric, "validation " + unit)));
+    if (onTest != null) {
+      federated
+          .scores()
+          .keySet()
+          .forEach(metric -> sections.add(onTest.plot(metric, onTest.unit + " of the test set")));
+    }
     sections.addAll(tablesAndProse("Comparison"));
-    sections.add(table("Sites alone on their own records", onOwnRecords));
+    Map<String, ComparedModel> own = new LinkedHashMap<>();
+    onOwnRecords.forEach((site, model) -> own.put(site + ", on " + model.records(), model));
+    sections.add(table("Sites alone on their own validation " + unit, own));
     return sections;
   }
 
@@ -125,7 +133,7 @@ public record ModelComparison(
                     : List.of(
                         difference.estimate().signed(),
                         new Sheet.Figure(difference.p(), difference.pText()),
-                        difference.verdict().toString()));
+                        model.verdict(difference)));
             rows.add(row);
           });
     }
@@ -133,7 +141,7 @@ public record ModelComparison(
         title,
         List.of(
             "model",
-            "examples",
+            "trained on",
             "score",
             "value",
             "federated minus it (95% CI)",
@@ -142,7 +150,7 @@ public record ModelComparison(
         rows);
   }
 
-  private ForestPlot plot(Metric metric) {
+  private ForestPlot plot(Metric metric, String scoredOn) {
     List<ForestPlot.Row> rows = new ArrayList<>();
     models()
         .forEach(
@@ -159,11 +167,11 @@ public record ModelComparison(
                         estimate.value(),
                         drawn.lower(),
                         drawn.upper(),
-                        estimate.signed() + (estimate.interval() == null ? ", no interval" : "")));
+                        estimate.signed() + ", " + model.verdict(difference)));
               }
             });
     return new ForestPlot(
-        "Was it worth joining? By " + metric,
+        "Was it worth joining? By %s, on %d %s".formatted(metric, records, scoredOn),
         "federated %s minus the other model's; the federation is better to the %s"
             .formatted(metric, metric.lowerIsBetter() ? "left" : "right"),
         false,
@@ -205,7 +213,11 @@ public record ModelComparison(
     lines.add(
         records < Bootstrap.MIN_RECORDS
             ? "An interval needs at least %d records.".formatted(Bootstrap.MIN_RECORDS)
-            : "The intervals cover the choice of these records, and not that of the seed.");
+            : "The intervals cover the choice of these records, and not that of the seed. A difference is beyond chance if its interval excludes 0 and p is below 0.05.");
+    if (pooled != null && alone.size() > 2 && !job.protectsRecords()) {
+      lines.add(
+          "Every record counts alike here. The job's own validation loss may differ, since it bounds each site's weight.");
+    }
     if (job.protectsRecords()) {
       lines.add(
           "Only the federation trained with DP-SGD. These scores have no noise, so epsilon does not cover them.");
@@ -237,7 +249,7 @@ public record ModelComparison(
           Difference difference = model.differences().get(metric);
           sites
               .computeIfAbsent(
-                  difference == null ? "not compared" : difference.verdict().toString(),
+                  difference == null ? "not compared" : model.verdict(difference),
                   any -> new ArrayList<>())
               .add(site);
         });

@@ -4,6 +4,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.tags.TagSet;
 import io.tributary.training.scoring.Bootstrap;
 import io.tributary.training.scoring.Difference;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -89,7 +91,16 @@ public final class TestScores {
     }
     json.putAll(fields(model, scores));
     if (classifies()) {
-      json.put("constant", Map.of(Metric.LOSS.key(), lossOfShares()));
+      json.put(
+          "constant",
+          new TreeMap<>(
+              Map.of(
+                  Metric.LOSS.key(),
+                  lossOfShares(),
+                  "accuracy",
+                  majorityAccuracy(),
+                  "p",
+                  majorityP())));
     } else if (model.objective() == Objective.REGRESSION) {
       json.put("constant", Map.of(Metric.RMSE.key(), rmseOfMean()));
     }
@@ -153,6 +164,23 @@ public final class TestScores {
         .sum();
   }
 
+  private Scores.OfClass majority() {
+    return Collections.max(byClass(model), Comparator.comparingLong(Scores.OfClass::support));
+  }
+
+  private double majorityAccuracy() {
+    return (double) majority().support() / predictions();
+  }
+
+  /** McNemar's test of the model against always answering the majority. */
+  private double majorityP() {
+    int[][] matrix = model.confusionMatrix(types.size());
+    int frequent = types.indexOf(majority().name());
+    long bothRight = matrix[frequent][frequent];
+    long right = IntStream.range(0, matrix.length).mapToLong(each -> matrix[each][each]).sum();
+    return ClassCounts.mcNemarP(right - bothRight, majority().support() - bothRight);
+  }
+
   private double rmseOfMean() {
     double[] labels =
         model.examples().mapToDouble(each -> ((ScoredExample.Value) each).label()).toArray();
@@ -211,13 +239,12 @@ public final class TestScores {
     }
     switch (model.objective()) {
       case CLASSIFICATION -> {
-        Scores.OfClass majority =
-            Collections.max(byClass(model), Comparator.comparingLong(Scores.OfClass::support));
         lines.add(
-            "Always answering %s has an accuracy of %s."
+            "Always answering %s has an accuracy of %s. The model's difference from that is %s chance."
                 .formatted(
-                    majority.name(),
-                    Scores.shown((double) majority.support() / predictions(), null)));
+                    majority().name(),
+                    Scores.shown(majorityAccuracy(), null),
+                    majorityP() < Difference.SIGNIFICANCE ? "beyond" : "within"));
         lines.add(
             "Always answering this data's shares of the classes has a loss of %s."
                 .formatted(Scores.shown(lossOfShares(), null)));

@@ -12,7 +12,7 @@ import java.util.Map;
  * @param negligible whether it is too small to matter, however certain it is
  */
 public record Difference(Metric metric, Estimate estimate, double p, boolean negligible) {
-  private static final double SIGNIFICANCE = 0.05;
+  public static final double SIGNIFICANCE = 0.05;
 
   /** How the first model does beside the second. */
   public enum Verdict {
