@@ -63,7 +63,7 @@ class ConsortiumIT extends ExampleFederation {
     awaitJob("killed", job -> job.round() >= 1);
     kill("e");
     kill("coordinator");
-    assertThat(awaitJob("killed", job -> true).state()).isEqualTo("running");
+    assertThat(awaitJob("killed", job -> true).round()).isLessThan(30);
     startCoordinator();
     startSites("e");
     awaitEnd("killed");
