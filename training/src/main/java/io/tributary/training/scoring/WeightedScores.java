@@ -3,11 +3,13 @@ package io.tributary.training.scoring;
 import io.tributary.common.job.Objective;
 import io.tributary.common.scores.ClassCounts;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
@@ -22,12 +24,16 @@ final class WeightedScores {
   private final List<List<ScoredExample>> records;
   private final Objective objective;
   private final int types;
+  private final List<TypeCounts> ofAllRecords;
   private final List<List<Ranked>> rankings = new ArrayList<>();
 
   WeightedScores(List<List<ScoredExample>> records, Objective objective, int types) {
     this.records = records;
     this.objective = objective;
     this.types = types;
+    int[] once = new int[records.size()];
+    Arrays.fill(once, 1);
+    this.ofAllRecords = counts(once);
     if (objective == Objective.CLASSIFICATION) {
       IntStream.range(ClassCounts.firstRanked(types), types)
           .mapToObj(this::ranking)
@@ -111,7 +117,23 @@ final class WeightedScores {
     scores.put(Metric.F1, mean(averaged.stream().mapToDouble(TypeCounts::f1)));
     scores.put(Metric.PRECISION, mean(averaged.stream().mapToDouble(TypeCounts::precision)));
     scores.put(Metric.RECALL, mean(averaged.stream().mapToDouble(TypeCounts::recall)));
+    // A resample that has lost a rare class would give a mean over other classes, which is another
+    // score.
+    if (hasLostAny(all, TypeCounts::occurs)) {
+      scores.remove(Metric.MACRO_F1);
+      if (objective == Objective.CLASSIFICATION && types > 2) {
+        List.of(Metric.F1, Metric.PRECISION, Metric.RECALL).forEach(scores::remove);
+      }
+    }
+    if (hasLostAny(all, type -> type.expected() > 0)) {
+      List.of(Metric.BALANCED_ACCURACY, Metric.AUC).forEach(scores::remove);
+    }
     return scores;
+  }
+
+  private boolean hasLostAny(List<TypeCounts> resample, Predicate<TypeCounts> present) {
+    return resample.stream().filter(present).count()
+        < ofAllRecords.stream().filter(present).count();
   }
 
   private static double mean(DoubleStream values) {

@@ -179,4 +179,22 @@ class ScoredRecordsTest {
     assertThat(numbers.apply(0.0002).minus(numbers.apply(0.0001), Metric.RMSE).verdict())
         .isEqualTo(Difference.Verdict.WORSE);
   }
+
+  @Test
+  void aMeanOverClassesHasNoIntervalIfResamplesOftenLackOneOfThem() {
+    List<List<ScoredExample>> records =
+        IntStream.range(0, 60)
+            .mapToObj(
+                i -> {
+                  double[] probabilities = new double[3];
+                  probabilities[i == 0 ? 2 : i % 5 == 0 ? 0 : i % 2] = 1; // one stray answer
+                  return List.<ScoredExample>of(ScoredExample.Choice.of(1, i % 2, probabilities));
+                })
+            .toList();
+    Map<Metric, Estimate> scores =
+        new ScoredRecords(Objective.CLASSIFICATION, records).scores(3, () -> {});
+    assertThat(scores.get(Metric.MACRO_F1).value()).isLessThan(2.0 / 3);
+    assertThat(scores.get(Metric.MACRO_F1).interval()).isNull();
+    assertThat(scores.get(Metric.BALANCED_ACCURACY).interval()).isNotNull();
+  }
 }
