@@ -191,7 +191,7 @@ class CompareTest extends ExampleFederation {
     assertThat(run(2, AT_SITE)).contains("--job");
     assertThat(json(AT_SITE + " --job ~job.yaml")).isEqualTo(compared);
     change("north.csv", "invented-0,32", "invented-0,33");
-    assertThat(run(0, AT_SITE + " --job ~job.yaml")).contains("has changed since the job began");
+    assertThat(run(0, AT_SITE + " --job ~job.yaml")).contains("is newer than the job");
     change("job.yaml", "steps: 20", "steps: 21");
     assertThat(run(2, AT_SITE + " --job ~job.yaml")).contains("--job is not the job");
   }
@@ -253,6 +253,6 @@ class CompareTest extends ExampleFederation {
     change("north.yaml", "data: north.csv", "data: {path: tables, format: csv}");
     finish();
     Files.delete(folder.resolve("b.csv"));
-    assertThat(run(0, AT_SITE)).contains("tables has changed since the job began");
+    assertThat(run(0, AT_SITE)).contains("tables is newer than the job");
   }
 }

@@ -144,8 +144,10 @@ class FineTuningDefaultsTest {
   }
 
   @Test
-  void aJobTakesThePoolingOfTheWeightsThatItStartsFrom() throws IOException {
-    job("", CLASSES);
+  void aJobTakesThePoolingAndTheFrozenAOfTheWeightsThatItStartsFrom() throws IOException {
+    here.write(
+        "job.yaml",
+        "{name: a, rounds: 1, model: {from: m, tuning: {freeze-a: true}}, %s}".formatted(CLASSES));
     JsonNode first = here.json("simulate --job ~job.yaml --data ~sites --out ~first");
     here.write(
         "job.yaml",

@@ -331,6 +331,7 @@ class LostSitesTest {
     assertThat(view("study").state()).isEqualTo("failed");
     assertThat(view("study").reason()).contains("suoth: no site of this name");
     now(core.jobs().stop("study"));
+    assertThat(view("study").reason()).endsWith("after it had failed with too few sites");
     assertThat(view("study").sites()).containsExactly("north");
     assertThat(view("study").missingSites()).containsOnlyKeys("suoth");
     assertThat(view("study").missingSites().get("suoth")).startsWith("no site of this name");

@@ -203,7 +203,7 @@ final class EvaluateCommand extends Verb {
           "the base is not scored, because the job's model.initial-weights are not here: name them by --initial-weights DIR");
     } else if (origin.isItsOwnBase()) {
       warn(
-          "no base is scored, because the model is an export or was not trained here: evaluate the model that it came from too");
+          "no base is scored, because an export or a model from the hub does not say what it was before training");
       first = null;
     }
     LiveLine.show(shown);

@@ -130,6 +130,9 @@ final class JobTexts {
       out.print("\n" + first.statisticsText());
       return;
     }
+    if (status.history().isEmpty()) {
+      return;
+    }
     out.printf("%nval. loss: on the validation set, lower is better%n");
     out.printf(
         Locale.ROOT,

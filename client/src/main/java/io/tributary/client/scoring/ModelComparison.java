@@ -141,7 +141,7 @@ public record ModelComparison(
         title,
         List.of(
             "model",
-            "trained on",
+            "examples read",
             "score",
             "value",
             "federated minus it (95% CI)",
@@ -220,7 +220,7 @@ public record ModelComparison(
     }
     if (job.protectsRecords()) {
       lines.add(
-          "Only the federation trained with DP-SGD. These scores have no noise, so epsilon does not cover them.");
+          "Only the federation trained with DP-SGD. These scores have no noise, unlike the job's own validation loss, so epsilon does not cover them.");
     }
     if (!job.server().equals(ServerRules.DEFAULT) || job.algorithm() != null) {
       lines.add("Only the federation used the job's server optimizer and algorithm.");

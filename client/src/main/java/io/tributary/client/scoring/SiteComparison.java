@@ -95,7 +95,7 @@ public final class SiteComparison {
       if (Files.getLastModifiedTime(file).toInstant().isAfter(finished.began())) {
         warnings.accept(
             OneLine.of(file.toString())
-                + " has changed since the job began. Today's data is used, and the federation may have trained on some of today's validation records");
+                + " is newer than the job. Today's data is used, and if that has changed, the federation may have trained on some of today's validation records");
         break;
       }
     }

@@ -181,6 +181,13 @@ public final class TestScores {
     return ClassCounts.mcNemarP(right - bothRight, majority().support() - bothRight);
   }
 
+  private String againstMajority() {
+    if (majorityP() >= Difference.SIGNIFICANCE) {
+      return "within chance of that";
+    }
+    return model.score(Metric.ACCURACY).value() > majorityAccuracy() ? "better" : "worse";
+  }
+
   private double rmseOfMean() {
     double[] labels =
         model.examples().mapToDouble(each -> ((ScoredExample.Value) each).label()).toArray();
@@ -199,13 +206,14 @@ public final class TestScores {
                     metric,
                     score.text(),
                     Optional.ofNullable(baseScores.get(metric)).map(Estimate::text).orElse("-"))));
+    int columns = base == null ? 2 : 3;
     List<Sheet.Section> sections = new ArrayList<>();
     sections.add(
         new Sheet.Table(
             "Scores on %d %s, with 95%% confidence intervals"
                 .formatted(model.records().size(), unit),
-            List.of("score", "model", "base"),
-            rows));
+            List.of("score", "model", "base").subList(0, columns),
+            rows.stream().map(row -> row.subList(0, columns)).toList()));
     sections.add(new Sheet.Prose("What they say", Sheet.Look.PLAIN, remarks()));
     if (classifies()) {
       sections.add(confusions());
@@ -240,11 +248,12 @@ public final class TestScores {
     switch (model.objective()) {
       case CLASSIFICATION -> {
         lines.add(
-            "Always answering %s has an accuracy of %s. The model's difference from that is %s chance."
+            "Always answering %s has an accuracy of %s. The model is %s (p %s)."
                 .formatted(
                     majority().name(),
                     Scores.shown(majorityAccuracy(), null),
-                    majorityP() < Difference.SIGNIFICANCE ? "beyond" : "within"));
+                    againstMajority(),
+                    majorityP() < 0.001 ? "< 0.001" : "= " + Scores.shown(majorityP(), null)));
         lines.add(
             "Always answering this data's shares of the classes has a loss of %s."
                 .formatted(Scores.shown(lossOfShares(), null)));
@@ -279,7 +288,7 @@ public final class TestScores {
     if (Stream.concat(scores.values().stream(), baseScores.values().stream())
         .anyMatch(score -> score.interval() == null)) {
       lines.add(
-          "A score has no interval if the records are too few, or if resampling them does not move it.");
+          "A score has no interval if the records, or those of one of its classes, are too few, or if resampling them does not move it.");
     }
     return lines;
   }

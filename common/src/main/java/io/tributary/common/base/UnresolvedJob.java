@@ -171,7 +171,8 @@ public final class UnresolvedJob {
   }
 
   /**
-   * The text of this job with the pooling and the trained tokens of the model that it starts from.
+   * The text of this job with the pooling, the trained tokens and the frozen A of the model that it
+   * starts from.
    *
    * @param own this job's model without them
    */
@@ -183,6 +184,9 @@ public final class UnresolvedJob {
     }
     if (source.tuning().tokens() != null && source.tuning().kind() == own.tuning().kind()) {
       fill(group(model, "tuning"), "tokens", source.tuning().tokens());
+    }
+    if (source.tuning().freezesA() && source.tuning().kind() == own.tuning().kind()) {
+      fill(group(model, "tuning"), "freeze-a", true);
     }
     return job.toString();
   }

@@ -18,6 +18,7 @@ public record ForestPlot(String title, String axis, boolean ratios, List<Row> ro
   private static final int LEFT = 250;
   private static final int RIGHT = 660;
   private static final int ROW_HEIGHT = 24;
+  private static final int CHARACTER_WIDTH = 7;
   private static final int NAME_CHARACTERS = 32;
   private static final int TICK_DISTANCE = 44;
 
@@ -64,7 +65,9 @@ public record ForestPlot(String title, String axis, boolean ratios, List<Row> ro
     out.append(
         Svg.text(
             (LEFT + RIGHT) / 2.0, bottom + 34, "middle", axis + (ratios ? ", log scale" : "")));
-    return Svg.plot(title, WIDTH, bottom + 40, out, "The dashed line is no effect.");
+    int longest = rows.stream().mapToInt(row -> row.text().length()).max().orElse(0);
+    int width = Math.max(WIDTH, RIGHT + 20 + CHARACTER_WIDTH * longest);
+    return Svg.plot(title, width, bottom + 40, out, "The dashed line is no effect.");
   }
 
   /** Round numbers for the axis, the most wanted first. */

@@ -57,8 +57,8 @@ public final class StoredJobs {
   }
 
   /**
-   * The file's job with the pooling and the trained tokens of its {@code model.initial-weights},
-   * where it states none.
+   * The file's job with the pooling, the trained tokens and the frozen A of its {@code
+   * model.initial-weights}, where it states none.
    *
    * @param weights finds their model; it is asked only for a job that has such weights
    */

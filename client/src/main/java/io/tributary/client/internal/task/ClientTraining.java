@@ -179,8 +179,8 @@ public final class ClientTraining {
     String run = used.isEmpty() ? null : used.get(digest(weights));
     if (run != null) {
       throw new TaskRefusedException(
-          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights (`job clone --from-head`), add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
-              .formatted(run),
+          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights (`job clone %s --from-head`), add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
+              .formatted(run, run.substring(0, run.lastIndexOf('.'))),
           Outlook.LASTING.cause(null));
     }
   }

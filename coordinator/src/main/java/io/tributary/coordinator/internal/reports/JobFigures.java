@@ -7,6 +7,7 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobYaml;
@@ -86,7 +87,9 @@ public final class JobFigures {
     return facts(
         job.keep() == JobSpec.Keep.BEST && kept.isPresent()
             ? "validation loss of round " + kept.get().round()
-            : "validation loss",
+            : job.protectsRecords() && !job.evaluatesOnTest()
+                ? "validation loss, with noise"
+                : "validation loss",
         kept.map(record -> record.heldOut().loss()).map(JobFigures::large).orElse(null),
         "F1",
         scores.map(Scores::f1).map(JobFigures::large).orElse(null),
@@ -94,7 +97,9 @@ public final class JobFigures {
         scores.map(Scores::precision).map(JobFigures::large).orElse(null),
         "recall",
         scores.map(Scores::recall).map(JobFigures::large).orElse(null),
-        "accuracy",
+        job.protectsRecords() && job.objective() == Objective.REGRESSION
+            ? "RMSE and MAE"
+            : "accuracy",
         job.protectsRecords()
             ? "not reported: private"
             : scores.map(of -> withInterval(of.accuracy(), of.accuracyInterval())).orElse(null),

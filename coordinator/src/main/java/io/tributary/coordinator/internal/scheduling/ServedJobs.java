@@ -475,7 +475,11 @@ public final class ServedJobs implements Jobs {
   }
 
   private void end(JobRow row) {
-    ledger.setJobState(row.runId(), JobState.STOPPED, STOPPED_BY_OPERATOR);
+    ledger.setJobState(
+        row.runId(),
+        JobState.STOPPED,
+        STOPPED_BY_OPERATOR
+            + (row.isStranded() ? ", after it had failed with " + JobRow.STRANDED : ""));
     ports.crash().reached(CrashMoment.JOB_ENDED);
     announce(row(row.runId()));
     closed.tellEnded(row(row.runId()));
