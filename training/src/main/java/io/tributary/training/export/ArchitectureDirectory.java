@@ -5,6 +5,11 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.ChatExport;
+import io.tributary.training.export.internal.tensors.ExportTensor;
+import io.tributary.training.export.internal.tensors.PooledExports;
+import io.tributary.training.export.internal.tensors.PoolingLayer;
+import io.tributary.training.export.internal.tensors.SafetensorsOutput;
+import io.tributary.training.export.internal.tensors.SmallFiles;
 import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
@@ -60,7 +65,7 @@ final class ArchitectureDirectory {
         }
       }
     }
-    TunedDirectory.writeFiles(files, directory);
+    SmallFiles.write(files, directory);
   }
 
   /** transformers has written the plain classifier. */

@@ -1,5 +1,6 @@
 package io.tributary.training.export;
 
+import io.tributary.training.export.internal.tensors.ExportTensor;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -87,7 +88,7 @@ final class GgufHeader {
     putInt(tensors, type == WeightType.F32 ? 0 : 1);
     putLong(tensors, dataBytes);
     tensorCount++;
-    dataBytes += padded(tensor.size() * type.bytes());
+    dataBytes += padded(tensor.size() * ExportTensor.bytesOf(type));
     return this;
   }
 

@@ -8,6 +8,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.NewTarget;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.export.ModelExport.Plan;
+import io.tributary.training.export.internal.tensors.ExportTensor;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.tokens.ByteVocabulary;
@@ -113,7 +114,7 @@ final class GgufModel implements Plan {
     out.write(header.bytes());
     for (ExportTensor tensor : tensors) {
       tensor.write(out, typeOf(tensor));
-      long bytes = tensor.size() * typeOf(tensor).bytes();
+      long bytes = tensor.size() * ExportTensor.bytesOf(typeOf(tensor));
       out.write(new byte[(int) (GgufHeader.padded(bytes) - bytes)]);
     }
   }

@@ -8,13 +8,17 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.training.chat.ChatExport;
+import io.tributary.training.export.internal.tensors.ExportTensor;
+import io.tributary.training.export.internal.tensors.PooledExports;
+import io.tributary.training.export.internal.tensors.PoolingLayer;
+import io.tributary.training.export.internal.tensors.SafetensorsOutput;
+import io.tributary.training.export.internal.tensors.SmallFiles;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.tokens.SpecialTokens;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,7 +70,7 @@ record TunedDirectory(
       NewTarget.directory(
           out,
           directory -> {
-            writeFiles(smallFiles(base, tensors), directory);
+            SmallFiles.write(smallFiles(base, tensors), directory);
             if (asAdapter) {
               ObjectNode adapter = Json.MAPPER.valueToTree(adapterConfig(base, tensors));
               pooling(base).ifPresent(layer -> layer.describeAdapter(adapter));
@@ -160,13 +164,6 @@ record TunedDirectory(
             name ->
                 name.equals(CONFIG)
                     || name.matches("modules.json|.*sentence.*|1_Pooling/.*|2_Dense/.*"));
-  }
-
-  static void writeFiles(Map<String, byte[]> files, Path directory) throws IOException {
-    for (Map.Entry<String, byte[]> file : files.entrySet()) {
-      Files.createDirectories(directory.resolve(file.getKey()).getParent());
-      DurableFiles.write(directory.resolve(file.getKey()), file.getValue());
-    }
   }
 
   private static ObjectNode keys(Map<String, byte[]> files, String name) throws IOException {

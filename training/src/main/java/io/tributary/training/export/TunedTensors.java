@@ -6,6 +6,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.export.internal.tensors.ExportTensor;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.Checkpoint.Form;
 import io.tributary.training.pretrained.Checkpoint.Part;

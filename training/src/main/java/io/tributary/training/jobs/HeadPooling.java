@@ -11,7 +11,7 @@ import io.tributary.common.model.HeadRules.Pooling;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.ScratchDirectory;
-import io.tributary.training.export.PooledExports;
+import io.tributary.training.export.internal.tensors.PooledExports;
 import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;

@@ -1,7 +1,8 @@
-package io.tributary.training.export;
+package io.tributary.training.export.internal.tensors;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tensor.Float16;
+import io.tributary.training.export.WeightType;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -16,13 +17,13 @@ import java.util.List;
  * @param shape one or two dimensions
  * @param source gives the rows; a vector is one row
  */
-record ExportTensor(String name, List<Integer> shape, RowSource source) {
-  ExportTensor {
+public record ExportTensor(String name, List<Integer> shape, RowSource source) {
+  public ExportTensor {
     shape = List.copyOf(shape);
   }
 
   /** Gives rows of values. */
-  interface RowSource {
+  public interface RowSource {
     /**
      * Gives one row.
      *
@@ -32,17 +33,17 @@ record ExportTensor(String name, List<Integer> shape, RowSource source) {
   }
 
   /** Number of rows. */
-  int rows() {
+  public int rows() {
     return shape.size() == 1 ? 1 : shape.get(0);
   }
 
   /** Values of a row. */
-  int columns() {
+  public int columns() {
     return shape.get(shape.size() - 1);
   }
 
   /** Values of all rows. */
-  long size() {
+  public long size() {
     return (long) rows() * columns();
   }
 
@@ -52,10 +53,10 @@ record ExportTensor(String name, List<Integer> shape, RowSource source) {
    * @param out stays open
    * @throws UserErrorException naming the tensor, when a value does not fit into the type
    */
-  void write(OutputStream out, WeightType type) throws IOException {
+  public void write(OutputStream out, WeightType type) throws IOException {
     float[] values = new float[columns()];
     ByteBuffer buffer =
-        ByteBuffer.allocate(Math.multiplyExact(values.length, type.bytes()))
+        ByteBuffer.allocate(Math.multiplyExact(values.length, bytesOf(type)))
             .order(ByteOrder.LITTLE_ENDIAN);
     for (int row = 0; row < rows(); row++) {
       source.read(row, values);
@@ -69,6 +70,14 @@ record ExportTensor(String name, List<Integer> shape, RowSource source) {
       }
       out.write(buffer.array());
     }
+  }
+
+  /** Bytes of one number. */
+  public static int bytesOf(WeightType type) {
+    return switch (type) {
+      case F32 -> Float.BYTES;
+      case F16 -> Short.BYTES;
+    };
   }
 
   private short half(float value) {
@@ -88,12 +97,12 @@ record ExportTensor(String name, List<Integer> shape, RowSource source) {
   }
 
   /** The same under another name. */
-  ExportTensor named(String other) {
+  public ExportTensor named(String other) {
     return new ExportTensor(other, shape, source);
   }
 
   /** As many rows, read from other places: row i from {@code order[i]}. */
-  ExportTensor reordered(int[] order) {
+  public ExportTensor reordered(int[] order) {
     return new ExportTensor(name, shape, (row, into) -> source.read(order[row], into));
   }
 }

@@ -1,10 +1,11 @@
-package io.tributary.training.export;
+package io.tributary.training.export.internal.tensors;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.export.WeightType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
  * activation, and the classifier undoes that.
  */
 @NullMarked
-final class PoolingLayer {
+public final class PoolingLayer {
   /** The key of {@code config.json} by which such an export is known again. */
   static final String MARK = "tributary_pooling";
 
@@ -136,7 +137,8 @@ final class PoolingLayer {
   }
 
   /** Empty if the model's head is that of transformers. */
-  static Optional<PoolingLayer> of(TransformerConfig model, String modelType, WeightType type) {
+  public static Optional<PoolingLayer> of(
+      TransformerConfig model, String modelType, WeightType type) {
     if (!model.head().poolsDirectly()) {
       return Optional.empty();
     }
@@ -164,12 +166,12 @@ final class PoolingLayer {
   }
 
   /** Changes the keys of {@code config.json}. */
-  void describe(ObjectNode config) {
+  public void describe(ObjectNode config) {
     config.put(MARK, pooling.toString()).put(layersKey(), averages() ? layers + 1 : layers);
   }
 
   /** Changes the keys of {@code adapter_config.json}. */
-  void describeAdapter(ObjectNode adapter) {
+  public void describeAdapter(ObjectNode adapter) {
     fixed().stream()
         .map(tensor -> tensor.name().replaceFirst("\\.\\w+$", ""))
         .distinct()
@@ -224,7 +226,7 @@ final class PoolingLayer {
   /**
    * The tensors for transformers, from those with a plain classifier. All names have the prefix.
    */
-  List<ExportTensor> addedTo(List<ExportTensor> plain, String prefix) {
+  public List<ExportTensor> addedTo(List<ExportTensor> plain, String prefix) {
     Map<String, ExportTensor> all = rescaled(plain, prefix, 1 / slope(), -shift());
     fixed()
         .forEach(tensor -> all.put(prefix + tensor.name(), tensor.named(prefix + tensor.name())));

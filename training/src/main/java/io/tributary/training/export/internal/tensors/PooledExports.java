@@ -1,9 +1,10 @@
-package io.tributary.training.export;
+package io.tributary.training.export.internal.tensors;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.training.export.WeightType;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Turns an export with a {@link PoolingLayer} back into the model that was trained. The added block
  * would give all tokens one vector, and the scaled head would not learn at a usual rate.
- *
- * <p>This class is public only for {@code training.jobs}.
  */
 @NullMarked
 public final class PooledExports {
@@ -64,7 +63,7 @@ public final class PooledExports {
           keys.put(RESTORED, pooling.toString()).put(layer.layersKey(), layers);
           Map<String, byte[]> small = files.smallContents();
           small.put(SourceFiles.CONFIG, keys.toString().getBytes(StandardCharsets.UTF_8));
-          TunedDirectory.writeFiles(small, directory);
+          SmallFiles.write(small, directory);
           DurableFiles.write(
               directory.resolve("model.safetensors"),
               out -> SafetensorsOutput.write(out, layer.removedFrom(stored), WeightType.F32));
@@ -76,12 +75,12 @@ public final class PooledExports {
   }
 
   /** An export says nothing of how its base's classifier pooled. */
-  static void unmark(ObjectNode config) {
+  public static void unmark(ObjectNode config) {
     config.remove(List.of(PoolingLayer.MARK, RESTORED));
   }
 
   /** The weights of an open file. */
-  static List<ExportTensor> tensors(TensorFile file) {
+  public static List<ExportTensor> tensors(TensorFile file) {
     return new TreeMap<>(file.tensors())
         .entrySet().stream()
             .filter(each -> each.getValue().type().readable())

@@ -1,6 +1,7 @@
-package io.tributary.training.export;
+package io.tributary.training.export.internal.tensors;
 
 import io.tributary.common.store.Json;
+import io.tributary.training.export.WeightType;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -15,13 +16,13 @@ import java.util.Map;
  * that the data begin at a multiple of 8, then the tensors' bytes without a gap. Format: the
  * safetensors README.
  */
-final class SafetensorsOutput {
+public final class SafetensorsOutput {
   private static final int ALIGNMENT = 8;
 
   private SafetensorsOutput() {}
 
   /** Writes tensors of one type. */
-  static void write(OutputStream out, List<ExportTensor> tensors, WeightType type)
+  public static void write(OutputStream out, List<ExportTensor> tensors, WeightType type)
       throws IOException {
     byte[] header = header(tensors, type);
     out.write(
@@ -40,7 +41,7 @@ final class SafetensorsOutput {
     header.put("__metadata__", Map.of("format", "pt")); // the library insists on it
     long at = 0;
     for (ExportTensor tensor : tensors) {
-      long end = at + tensor.size() * type.bytes();
+      long end = at + tensor.size() * ExportTensor.bytesOf(type);
       Object unset =
           header.put(tensor.name(), new Entry(type.name(), tensor.shape(), List.of(at, end)));
       if (unset != null) {
