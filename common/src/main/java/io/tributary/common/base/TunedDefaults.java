@@ -86,7 +86,7 @@ public final class TunedDefaults {
     boolean writes = pretrained.head().languageModel();
     int batch = tags || writes ? 2 : 4;
     local.put("batch-size", batch).put("steps", (writes ? 40 : 160) / batch);
-    // A language model starts close to its goal, and momentum made its loss worse.
+    // A language model starts close to its goal, and momentum overshoots it within a few rounds.
     if (!writes
         && !job.hasNonNull("server")
         && job.at("/algorithm/name").asText("fedavg").equals("fedavg")
