@@ -104,7 +104,8 @@ final class JobStatuses {
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */
   private JobStatus liveStatus(Job job) {
     JobStatus status = job.runner().status();
-    if (job.cause().isPresent()) {
+    // A runner that has come to rest says why itself, also while its files are still being closed.
+    if (job.cause().isPresent() && !job.runner().done().isDone()) {
       status = Kinds.with(status, "waiting", job.siteWait().waiting().orElse(null));
       // An opening says more itself: who is missing, and who refuses.
       status = job.runner().isOpening() ? status : Kinds.with(status, "reason", job.cause().get());
