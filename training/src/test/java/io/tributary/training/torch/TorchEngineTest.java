@@ -190,9 +190,7 @@ class TorchEngineTest {
       if (torch.scoresItself()) {
         assertThat(torch.score(weights, data.batch()).loss() / data.batch().targetCount())
             .isCloseTo(loss, within(1e-4));
-        TokenBatch one = RandomBatch.of(config, 9).batch();
-        assertThat((long) torch.rightTokens(weights, one).cardinality())
-            .isEqualTo(torch.score(weights, one).right());
+        assertFindsPlantedRightTokens(torch, config, weights);
       }
     }
     export(config, ModelExport.Format.SAFETENSORS, weights, out.resolve("merged"));
@@ -428,5 +426,23 @@ class TorchEngineTest {
                 .map(batch::source)
                 .filter(id -> id < 8))
         .containsExactly(7, 6, 5, 2);
+  }
+
+  /** Random weights are hardly ever right, so the targets are set from the model's own logits. */
+  private static void assertFindsPlantedRightTokens(
+      TorchEngine torch, TransformerConfig config, float[] weights) {
+    TokenBatch one = RandomBatch.of(config, 9).batch();
+    one.setWindow(0, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18); // a decoder's answer is shorter
+    float[] logits = torch.logits(weights, one);
+    int size = config.vocabularySize();
+    for (int slot = 0; slot < one.length() && one.present(slot); slot++) {
+      int best = 0;
+      for (int token = 1; token < size; token++) {
+        best = logits[slot * size + token] > logits[slot * size + best] ? token : best;
+      }
+      int target = slot == 2 || slot == 5 ? best : (best + 1) % size;
+      one.setTarget(0, slot, slot == 0 ? TokenBatch.NO_TARGET : target);
+    }
+    assertThat(torch.rightTokens(weights, one).stream()).containsExactly(2, 5);
   }
 }
