@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A look compares fingerprints and, if they differ, reads everything, tokens included. Data that
  * changed again while it was read is looked at again the next time; data that cannot be used is
- * warned of once. While new data is read the old is held, so each may have half of the room.
+ * warned of once. While new data is read the old is held, so new files may have half of the room. A
+ * database keeps the limits of the start.
  */
 public final class DataWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataWatch.class);
