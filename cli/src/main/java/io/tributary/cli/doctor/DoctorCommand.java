@@ -13,6 +13,7 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.internal.terms.ComputeChoices;
 import io.tributary.client.join.Link;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.EngineTrials;
@@ -26,8 +27,10 @@ import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Route;
 import io.tributary.training.DeviceReport;
 import io.tributary.training.GpuCard;
+import io.tributary.training.ModelEngines;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.backend.BackendKind;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.jobs.JobOutline;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -174,7 +177,7 @@ final class DoctorCommand extends Verb {
     facts.put("java heap", "at most " + memory(Runtime.getRuntime().maxMemory()));
     facts.put("tls", TlsProvider.describePreferred());
     if (TrainingEngine.missingLibrary().isEmpty()) {
-      facts.put("fine-tuning", backend(config == null ? null : SiteConfig.read(config)));
+      describeFineTuning(config == null ? null : SiteConfig.read(config), facts);
     }
     LiveLine.show(() -> Activity.waiting("waiting up to 20 s for nvidia-smi"));
     EngineReport engines = new EngineReport(trials, engine(), cards.get(), selfTest);
@@ -238,9 +241,16 @@ final class DoctorCommand extends Verb {
     return report.exitCode();
   }
 
-  private static String backend(@Nullable SiteConfig site) {
+  private static void describeFineTuning(@Nullable SiteConfig site, Map<String, Object> facts) {
     BackendKind backend = JobMemory.backend(site);
-    return "DL4J's back end %s, on the %s".formatted(backend, backend.onGpu() ? "GPU" : "CPU");
+    facts.put(
+        "fine-tuning",
+        "DL4J's back end %s, on the %s".formatted(backend, backend.onGpu() ? "GPU" : "CPU"));
+    if (backend == BackendKind.CPU && TrainingEngine.missingLibrary().isEmpty()) {
+      Precision precision =
+          ComputeChoices.precision(site == null ? null : site.training().precision());
+      facts.put("kernels", ModelEngines.describe(backend, precision));
+    }
   }
 
   /** The PyTorch that the user has named, if any. */
@@ -296,7 +306,7 @@ final class DoctorCommand extends Verb {
         }
       }
       if (site.engine().kind() != EngineRules.Kind.PYTORCH) {
-        facts.put("fine-tuning", backend(site));
+        describeFineTuning(site, facts);
       }
       if (site.engine().kind() != EngineRules.Kind.DL4J) {
         LiveLine.show(() -> Activity.working("trying the engine"));
@@ -336,7 +346,9 @@ final class DoctorCommand extends Verb {
     facts.put("nd4j", device.nd4jVersion());
     facts.put("backend", device.backend());
     facts.put("device", device.device());
-    facts.put("blas", device.blasVendor() + ", " + threads(device.blasThreads()));
+    facts.put(
+        "blas",
+        device.blasVendor() + ", " + threads(device.blasThreads()) + ", for ND4J's own operations");
     facts.put("loops", threads(device.openMpThreads()) + " here (TRIBUTARY_THREADS)");
     facts.put(
         "site's training",

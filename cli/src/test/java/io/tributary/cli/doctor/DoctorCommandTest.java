@@ -71,6 +71,7 @@ class DoctorCommandTest {
     assertThat(ran.exitCode()).isZero();
     assertThat(ran.out())
         .contains("java ", "CUDA", "CUBLAS, 1 thread", "2 threads", "tls", "1,024 MiB")
+        .containsPattern("kernels +(oneDNN|OpenBLAS), (Vector API|plain loops)")
         .contains("H100, compute capability 9.0, 81,920 MiB, driver 580.1")
         .contains("dl4j on card 1    no: its kernels", "No engine can use GPU 1 yet")
         .containsPattern("pytorch on card 0 no: .*no-python")

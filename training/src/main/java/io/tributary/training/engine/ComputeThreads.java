@@ -20,6 +20,9 @@ public final class ComputeThreads {
   /** Whether OpenMP may have more than one thread for some caller. */
   private static volatile boolean openMpSplits = !"1".equals(System.getenv("OMP_NUM_THREADS"));
 
+  /** Whether OpenBLAS may have more than one thread. That number holds for the whole process. */
+  private static volatile boolean blasSplits = true;
+
   private ComputeThreads() {}
 
   /** A stretch of a loop. */
@@ -48,6 +51,20 @@ public final class ComputeThreads {
     NativeOps natives = NativeOpsHolder.getInstance().getDeviceNativeOps();
     natives.setOmpNumThreads(threads);
     Nd4j.factory().blas().setMaxThreads(natives.buildInfo().contains("ONEDNN") ? 1 : threads);
+    blasSplits = true;
+  }
+
+  /**
+   * Gives OpenBLAS one thread until the next {@link #use}, for a caller that splits its matmuls
+   * itself. Otherwise the two thread pools fight for the cores.
+   */
+  public static void useOneBlasThread() {
+    if (blasSplits) {
+      synchronized (ComputeThreads.class) {
+        Nd4j.factory().blas().setMaxThreads(1);
+        blasSplits = false;
+      }
+    }
   }
 
   /** Sets the number for the loops that are split here, without loading ND4J. */

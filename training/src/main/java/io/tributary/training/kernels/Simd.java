@@ -37,7 +37,7 @@ public final class Simd {
           .getDeclaredConstructor()
           .newInstance();
     } catch (ReflectiveOperationException | IllegalArgumentException | LinkageError e) {
-      return new PlainKernels(); // no access, no such module, or not HotSpot on x86
+      return new PlainKernels(); // no access, no such module, or not HotSpot on x86 or ARM
     }
   }
 
@@ -45,13 +45,22 @@ public final class Simd {
    * Without the optimizing compiler or these instructions, the API is far slower than plain loops.
    */
   private static boolean compilesVectors() {
-    return Integer.parseInt(option("UseAVX")) >= 2
-        && Integer.parseInt(option("MaxVectorSize")) >= 32
+    return hasVectorUnit()
         && option("UseFMA").equals("true")
         && option("UseCompiler").equals("true")
         && option("TieredStopAtLevel").equals("4")
         && !System.getProperty("java.vm.info", "").contains("emulated-client")
         && !System.getProperty("java.vm.version", "").contains("jvmci");
+  }
+
+  /** Every 64-bit ARM has NEON, with 128 bits. On x86 the kernels need AVX2. */
+  private static boolean hasVectorUnit() {
+    int bytes = Integer.parseInt(option("MaxVectorSize"));
+    // A panel has two vectors and at most 32 floats, which ARM's SVE could exceed.
+    return bytes >= 16
+        && bytes <= 64
+        && ("aarch64".equals(System.getProperty("os.arch"))
+            || Integer.parseInt(option("UseAVX")) >= 2);
   }
 
   private static String option(String name) {

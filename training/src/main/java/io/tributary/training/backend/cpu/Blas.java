@@ -2,6 +2,7 @@ package io.tributary.training.backend.cpu;
 
 import io.tributary.training.backend.Transpose;
 import io.tributary.training.backend.cpu.Matmuls.Term;
+import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.OpenBlas;
 
 /** The libraries that multiply float32 matrices in native memory, on the calling thread. */
@@ -10,6 +11,7 @@ enum Blas {
   OPEN_BLAS {
     @Override
     void multiply(Term term, boolean accumulate, Matrix c) {
+      ComputeThreads.useOneBlasThread();
       Matrix a = term.a();
       Matrix b = term.b();
       boolean transposeA = term.transpose() == Transpose.FIRST;

@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.nd4j.linalg.factory.Nd4j;
 
 /**
  * Every way to multiply, against sums of doubles, in sizes that cross the edges of their blocks.
@@ -105,6 +106,18 @@ class MatmulsTest {
       }
     } finally {
       ComputeThreads.useInJava(1);
+    }
+  }
+
+  @Test
+  void openBlasGetsOneThreadBecauseTheBackEndSplitsItsMatmulsItself() {
+    try {
+      ComputeThreads.use(2);
+      Nd4j.factory().blas().setMaxThreads(2); // as on ARM, whose ND4J has no oneDNN
+      check(new BlasMatmuls(Blas.OPEN_BLAS), value -> value);
+      assertThat(Nd4j.factory().blas().getMaxThreads()).isOne();
+    } finally {
+      ComputeThreads.use(1);
     }
   }
 
