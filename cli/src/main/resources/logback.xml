@@ -6,7 +6,8 @@
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %replace(%msg%n%ex{short}){'[\p{C}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]', '?'}</pattern>
+      <charset>${sun.stderr.encoding:-UTF-8}</charset>
+      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %replace(%msg%n%ex{short}){'(?!\r\n)[\p{C}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]', '?'}</pattern>
     </encoder>
   </appender>
   <logger name="org.nd4j" level="WARN"/>

@@ -6,8 +6,11 @@ for %%d in ("%~dp0..") do set "dist=%%~fd"
 set "java=java"
 if defined JAVA_HOME set "java=%JAVA_HOME%\bin\java.exe"
 set "TRIBUTARY_TRIED="
-rem A Java before 17 does not know this option.
-"%java%" --enable-native-access=ALL-UNNAMED -version >nul 2>&1
+rem Java 17 knows the first option, and Java 23 the second. Without them, Java 24 prints warnings.
+set "access=--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
+"%java%" %access% -version >nul 2>&1
+if errorlevel 1 set "access=--enable-native-access=ALL-UNNAMED"
+if "%access%"=="--enable-native-access=ALL-UNNAMED" "%java%" %access% -version >nul 2>&1
 if errorlevel 1 (
   echo tributary: no Java was found, or one that is too old: install Java 17 or later, or set JAVA_HOME 1>&2
   exit /b 1
@@ -16,7 +19,13 @@ if not defined TRIBUTARY_MEMORY set "TRIBUTARY_MEMORY=0"
 if not defined TRIBUTARY_THREADS set "TRIBUTARY_THREADS=1"
 set "OMP_NUM_THREADS=%TRIBUTARY_THREADS%"
 set "limits=-XX:MaxRAMPercentage=75 -XX:MaxDirectMemorySize=128m --add-exports=java.base/jdk.internal.module=ALL-UNNAMED"
+set "kernels=io.tributary.training.kernels.SimdKernels::*"
+set "limits=%limits% -XX:CompileCommand=quiet -XX:CompileCommand=BackgroundCompilation,%kernels%,false"
+set "limits=%limits% -XX:CompileCommand=CompileThresholdScaling,%kernels%,0.1 -XX:CompileCommand=dontinline,%kernels%"
+if not defined GOMP_SPINCOUNT set "GOMP_SPINCOUNT=1000"
+if not defined TRIBUTARY_COMMAND set "TRIBUTARY_COMMAND=%~0"
 set "level=WARN"
+for %%c in (simulate sweep reproduce) do if "%~1"=="%%c" set "limits=%limits% -Dtributary.client.log.level=ERROR"
 if "%~1"=="coordinator" set "limits=-Xms32m -Xmx512m -XX:MaxDirectMemorySize=224m"
 if "%~2"=="start" set "level=INFO"
 if "%~2"=="join" set "level=INFO"
@@ -27,5 +36,5 @@ if defined TRIBUTARY_MAIN set "main=%TRIBUTARY_MAIN%"
 if defined TRIBUTARY_MAIN set "limits=%limits% %TRIBUTARY_LIMITS%"
 if defined TRIBUTARY_MAIN if defined TRIBUTARY_CLASSES set "more=;%TRIBUTARY_CLASSES%"
 set "TRIBUTARY_MAIN="
-"%java%" -XX:+UseSerialGC %limits% -Djava.awt.headless=true -Dorg.bytedeco.javacpp.maxbytes=%TRIBUTARY_MEMORY% -Dorg.bytedeco.javacpp.maxphysicalbytes=0 "-Dtributary.dist=%dist%" -Dtributary.log.level=%level% %TRIBUTARY_JAVA_OPTS% -cp "%dist%\lib\*;%dist%\lib\engine\*%more%" %main% %*
+"%java%" -XX:+UseSerialGC %access% %limits% -Djava.awt.headless=true -Dorg.bytedeco.javacpp.maxbytes=%TRIBUTARY_MEMORY% -Dorg.bytedeco.javacpp.maxphysicalbytes=0 "-Dtributary.dist=%dist%" "-Dtributary.command=%TRIBUTARY_COMMAND%" -Dtributary.log.level=%level% %TRIBUTARY_JAVA_OPTS% -cp "%dist%\lib\*;%dist%\lib\engine\*%more%" %main% %*
 exit /b %errorlevel%

@@ -8,9 +8,7 @@ import io.tributary.common.system.NativeDirectory;
 import io.tributary.common.system.NativeFailure;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.tributary.training.natives.PlatformSupport;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -41,6 +39,10 @@ public final class Main {
           "certs coordinator client job site log audit privacy evaluate predict generate model demo simulate sweep reproduce doctor completion help prepare"
               .split(" ", -1));
 
+  /** These run the model that they download. A coordinator only passes it on to its sites. */
+  private static final List<String> RUN_MODELS =
+      List.of("demo", "simulate", "sweep", "reproduce", "generate", "predict", "evaluate");
+
   private Main() {}
 
   /** Runs one command and leaves with its exit code. */
@@ -57,11 +59,15 @@ public final class Main {
     if (words.stream().anyMatch(word -> word.startsWith("--job") || word.startsWith("--next-of"))) {
       JobFiles.reportTo(LiveLine::show);
     }
+    if (!words.isEmpty() && RUN_MODELS.contains(words.get(0))) {
+      PlatformSupport.expectToRunModels();
+    }
     start(commandLine(ordered), ordered);
   }
 
   /** Runs a command under the rules of this program, and leaves with its exit code. */
   public static void start(CommandLine commandLine, String... arguments) {
+    StandardStreams.chooseEncodings();
     NativeDirectory.offerToNd4j();
     LiveLine.begin(arguments);
     CtrlC.watch();
@@ -70,7 +76,7 @@ public final class Main {
     int exitCode = run(commandLine, arguments);
     CtrlC.forget();
     LiveLine.finish();
-    if (exitCode == 0 && System.out.checkError() && !printsIntoAPipe()) {
+    if (exitCode == 0 && StandardStreams.lostOutput()) {
       commandLine
           .getErr()
           .println(
@@ -78,15 +84,6 @@ public final class Main {
       exitCode = UserErrorException.Kind.FAILED.exitCode();
     }
     System.exit(exitCode);
-  }
-
-  /** A reader that has seen enough, such as {@code head}, is no failure. */
-  private static boolean printsIntoAPipe() {
-    try {
-      return Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().startsWith("pipe:");
-    } catch (IOException e) {
-      return false; // not Linux
-    }
   }
 
   /** Asked for late: the first logger reads the level. */

@@ -3,9 +3,15 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.sun.net.httpserver.HttpServer;
+import io.tributary.common.store.Sha256;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -13,10 +19,11 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launchers on machines that are set up unlike a developer's. */
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux's locales and tools")
 @Timeout(600)
 class SurroundingsIT {
   private static final String SITE =
@@ -118,5 +125,77 @@ class SurroundingsIT {
         .contains("building for CUDA");
     assertThat(Files.readAllLines(directory.resolve("builds")))
         .containsExactly("cuda", "cuda", "native", "cuda");
+  }
+
+  @Test
+  @Tag("slow")
+  void underWindowsConventionsOutputKeepsItsLettersAndLogLinesEndCleanly() throws Exception {
+    Files.writeString(directory.resolve("a.csv"), "łódź,y\n" + "1,a\n".repeat(30));
+    Files.writeString(
+        directory.resolve("options"), "-Dfile.encoding=Cp1252 \"-Dline.separator=\\r\\n\"");
+    // A site's file that is not UTF-8 draws a warning in the log.
+    Files.writeString(
+        directory.resolve("s.yaml"),
+        SITE.formatted("a.csv") + " # März",
+        StandardCharsets.ISO_8859_1);
+    assertThat(sh("TRIBUTARY_JAVA_OPTS=@options \"$T\" client data --config s.yaml"))
+        .contains("łódź")
+        .containsPattern("WARN .*[^?]\r\n");
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @CsvSource({
+    "-Dos.name=Mac -Dos.arch=x86_64, there is none for Mac on x86_64",
+    "-Dos.arch=s390x, there is no maths library for Linux on s390x"
+  })
+  void aPlatformThatCannotRunAModelIsToldSoBeforeItsDownload(String options, String sentence)
+      throws Exception {
+    Path model = TinyChatModel.write(directory.resolve("tiny"), null);
+    byte[] config = Files.readAllBytes(model.resolve("config.json"));
+    List<String> asked = new CopyOnWriteArrayList<>();
+    HttpServer hub =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    hub.createContext(
+        "/",
+        exchange -> {
+          asked.add(exchange.getRequestURI().getPath());
+          exchange.getResponseHeaders().add("X-Repo-Commit", "a".repeat(40));
+          exchange.getResponseHeaders().add("ETag", Sha256.hex(config));
+          exchange.getResponseHeaders().add("Content-Length", "" + config.length);
+          if (exchange.getRequestMethod().equals("HEAD")) {
+            exchange.sendResponseHeaders(200, -1);
+          } else {
+            exchange.sendResponseHeaders(200, config.length);
+            exchange.getResponseBody().write(config);
+          }
+          exchange.close();
+        });
+    hub.start();
+    try {
+      String said =
+          sh(
+              "! HF_ENDPOINT=http://localhost:%d HF_HUB_CACHE=hub TRIBUTARY_JAVA_OPTS='%s' \"$T\" generate --model a/b --prompt c"
+                  .formatted(hub.getAddress().getPort(), options));
+      assertThat(said.lines().filter(line -> line.startsWith("tributary:")))
+          .as(said)
+          .singleElement()
+          .asString()
+          .contains(sentence);
+      assertThat(asked).isNotEmpty().allMatch(path -> path.endsWith("/config.json"));
+    } finally {
+      hub.stop(0);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void scriptsKeepTheirLineEndsUnderWindowsSettingsOfGit() throws Exception {
+    for (String name : List.of(".gitattributes", "tributary", "tributary.cmd")) {
+      Files.copy(Path.of("..", name), directory.resolve(name));
+    }
+    sh("git init -q; git add .; git -c core.autocrlf=true checkout-index -a --prefix=clone/");
+    assertThat(directory.resolve("clone/tributary")).content().doesNotContain("\r");
+    assertThat(directory.resolve("clone/tributary.cmd")).content().contains("\r\n");
   }
 }

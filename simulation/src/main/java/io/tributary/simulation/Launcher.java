@@ -1,6 +1,7 @@
 package io.tributary.simulation;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.system.OperatingSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +21,10 @@ public record Launcher(List<String> command) {
 
   /** The launcher of an unpacked distribution. */
   public static Launcher of(Path distribution) {
-    Path script = distribution.resolve("bin").resolve("tributary");
+    Path script =
+        distribution
+            .resolve("bin")
+            .resolve(OperatingSystem.isWindows() ? "tributary.cmd" : "tributary");
     if (!Files.isExecutable(script)) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,

@@ -1,5 +1,6 @@
 package io.tributary.simulation;
 
+import io.tributary.common.system.OperatingSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SeekableByteChannel;
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * One child process of a federation on this machine, with its log, from start to a certain end.
  *
  * <p>Its launcher replaces itself by the JVM ({@code exec}), so {@link #kill} reaches the JVM and
- * leaves nothing behind.
+ * leaves nothing behind. On Windows the JVM is the launcher's child, and is ended with it.
  */
 public final class ManagedProcess {
   /** Bytes at the end of a log that an error message may quote. */
@@ -61,12 +62,20 @@ public final class ManagedProcess {
 
   /** Ends it at once (SIGKILL where there are signals): no shutdown hook of it runs. */
   public void kill() {
+    killWindowsChildren();
     process.destroyForcibly();
   }
 
   /** Asks it to end (SIGTERM). */
   public void stop() {
+    killWindowsChildren();
     process.destroy();
+  }
+
+  private void killWindowsChildren() {
+    if (OperatingSystem.isWindows()) {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+    }
   }
 
   /** Its exit code, once it has ended. */

@@ -11,6 +11,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.natives.PlatformSupport;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -379,11 +380,7 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Why models of texts and networks cannot be computed in this installation, if so. */
   public static Optional<String> missingLibrary() {
-    return TrainingEngine.class.getResource("/org/nd4j/linalg/factory/Nd4j.class") != null
-        ? Optional.empty()
-        : Optional.of(
-            "this is the small archive, without the maths library: it coordinates and trains"
-                + " tables; for texts and networks install the full one");
+    return PlatformSupport.missingMaths();
   }
 
   /** Whether this installation has DL4J's backend for CUDA. Loads nothing. */

@@ -19,7 +19,8 @@ import org.junit.platform.launcher.TestIdentifier;
 
 /**
  * Writes how each test ended into the directory {@code TRIBUTARY_TEST_OUTCOMES}. A line has the
- * outcome, the test's name, its milliseconds and the reason, with tabs between them.
+ * outcome, the test's name, its milliseconds and the reason, with tabs between them. Each class
+ * also gets a line with the outcome {@code timed}.
  *
  * <p>Surefire's reports will not do: they count no skip for a class that an assumption ends in
  * {@code @BeforeAll}, and the quick tests overwrite the reports of the slow ones.
@@ -40,6 +41,10 @@ public final class OutcomeLog implements TestExecutionListener {
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
     String reason = result.getThrowable().map(Throwable::getMessage).orElse("");
+    // A class's own time includes @BeforeAll, where many train the model that their tests share.
+    if (test.getSource().orElse(null) instanceof ClassSource) {
+      write("timed", test, "");
+    }
     switch (result.getStatus()) {
       case ABORTED -> write("skipped", test, reason);
       case FAILED -> write("failed", test, reason);

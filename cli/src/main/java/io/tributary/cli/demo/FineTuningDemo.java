@@ -14,6 +14,7 @@ import io.tributary.examples.shakespeare.SpokenPlays;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
+import io.tributary.training.natives.PlatformSupport;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -97,6 +98,7 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
   }
 
   private Plan plan() {
+    PlatformSupport.require(/* tokenizes= */ false); // the tiny model needs no more
     HubModel model = pretrainedModel();
     try {
       model.fetch();

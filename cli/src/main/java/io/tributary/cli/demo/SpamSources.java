@@ -1,6 +1,7 @@
 package io.tributary.cli.demo;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.natives.PlatformSupport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,7 @@ final class SpamSources {
 
   /** The corpus. */
   static Path mails(Path chosen) throws IOException, InterruptedException {
+    PlatformSupport.requireBeforeDownload(/* tokenizes= */ true);
     return chosen == null ? FetchedFiles.ofUser().get(MAILS) : existing("--data", chosen);
   }
 
@@ -57,6 +59,7 @@ final class SpamSources {
     if (chosen != null) {
       return existing("--model", chosen);
     }
+    PlatformSupport.requireBeforeDownload(/* tokenizes= */ true);
     try {
       return ENCODER.fetch().directory();
     } catch (UserErrorException e) {

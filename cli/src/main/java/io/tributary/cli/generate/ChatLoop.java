@@ -5,13 +5,11 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.chat.Chat;
 import java.io.BufferedReader;
-import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 
 /** Reads a user's messages line by line. Only the answers go to standard output. */
 final class ChatLoop {
@@ -55,17 +53,6 @@ final class ChatLoop {
           err.println(e.getMessage());
         }
       }
-    }
-  }
-
-  /** From Java 22 on there may be a console without a terminal, which a new method tells. */
-  static boolean isOnTerminal() {
-    Optional<Console> console = Optional.ofNullable(System.console());
-    try {
-      return console.isPresent()
-          && (boolean) Console.class.getMethod("isTerminal").invoke(console.get());
-    } catch (ReflectiveOperationException olderJava) {
-      return true;
     }
   }
 }

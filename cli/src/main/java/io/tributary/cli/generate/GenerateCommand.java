@@ -1,6 +1,7 @@
 package io.tributary.cli.generate;
 
 import io.tributary.cli.OutputFormat;
+import io.tributary.cli.StandardStreams;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelPath;
@@ -199,7 +200,7 @@ final class GenerateCommand extends Verb {
       ChatLoop.run(
           System.in,
           err(),
-          ChatLoop.isOnTerminal(),
+          StandardStreams.isOnTerminal(),
           talk,
           message -> {
             fit.accept(message);

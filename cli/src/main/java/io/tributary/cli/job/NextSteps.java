@@ -10,6 +10,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.system.OperatingSystem;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -183,6 +184,6 @@ public final class NextSteps {
 
   /** One word for a shell. */
   public static String word(String text) {
-    return text.matches("[\\w./:@%+,=-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    return OperatingSystem.current().quote(text);
   }
 }

@@ -1,7 +1,9 @@
 package io.tributary.client.process;
 
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TextModelConfig;
@@ -15,6 +17,7 @@ import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
+import io.tributary.training.natives.PlatformSupport;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
 import java.nio.file.Path;
@@ -96,6 +99,13 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
    */
   public void requireAble(ModelConfig model) {
     requireEngine(rules, model);
+    if (model.base() != null) {
+      try {
+        PlatformSupport.require(model.base().vision() == null);
+      } catch (UserErrorException e) {
+        throw new TaskRefusedException(e.getMessage(), Outlook.UNSUITED.cause(e));
+      }
+    }
     if (!installed && needsPyTorch(model)) {
       runtime.require();
       installed = true;

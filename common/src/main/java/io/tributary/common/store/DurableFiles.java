@@ -10,7 +10,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.AclEntry;
 import java.nio.file.attribute.AclEntryFlag;
@@ -231,7 +230,7 @@ public final class DurableFiles {
 
   private static void move(Path from, Path target) throws IOException {
     try {
-      Files.move(from, target, StandardCopyOption.ATOMIC_MOVE);
+      AtomicRename.move(from, target);
     } catch (AtomicMoveNotSupportedException e) {
       throw new IOException(
           "cannot rename " + from + " to " + target + " in one step: keep both on one file system",
@@ -278,7 +277,7 @@ public final class DurableFiles {
     };
   }
 
-  private static boolean hasPosixPermissions(Path path) {
+  static boolean hasPosixPermissions(Path path) {
     return path.getFileSystem().supportedFileAttributeViews().contains("posix");
   }
 

@@ -85,7 +85,9 @@ public final class HomeLock implements AutoCloseable {
     try {
       Path lock = directory.resolve(FILE_NAME);
       String owner =
-          "root".equals(System.getProperty("user.name")) && Files.exists(lock)
+          "root".equals(System.getProperty("user.name"))
+                  && DurableFiles.hasPosixPermissions(lock)
+                  && Files.exists(lock)
               ? Files.getOwner(lock).getName()
               : "root";
       if (!owner.equals("root")) {
@@ -126,7 +128,8 @@ public final class HomeLock implements AutoCloseable {
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     boolean keep = false;
     try {
-      FileLock lock = channel.tryLock();
+      // Windows lets nobody else read locked bytes, so the lock begins after the process id.
+      FileLock lock = channel.tryLock(MAX_HOLDER_BYTES, Long.MAX_VALUE - MAX_HOLDER_BYTES, false);
       if (lock == null) {
         throw inUse(home, "by process " + holder(channel));
       }
@@ -146,9 +149,13 @@ public final class HomeLock implements AutoCloseable {
     }
   }
 
-  private static String holder(FileChannel channel) throws IOException {
+  private static String holder(FileChannel channel) {
     ByteBuffer buffer = ByteBuffer.allocate(MAX_HOLDER_BYTES);
-    channel.read(buffer, 0);
+    try {
+      channel.read(buffer, 0);
+    } catch (IOException e) {
+      return "of unknown id"; // an older release has locked the whole file
+    }
     String text = StandardCharsets.US_ASCII.decode(buffer.flip()).toString().strip();
     return text.matches("[0-9]+") ? text : "of unknown id";
   }

@@ -6,7 +6,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -42,7 +41,7 @@ public final class NewTarget {
       content.writeTo(unfinished);
       try {
         Files.deleteIfExists(target); // an empty directory
-        Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+        AtomicRename.move(unfinished, target);
       } catch (DirectoryNotEmptyException e) {
         throw exists(target);
       }

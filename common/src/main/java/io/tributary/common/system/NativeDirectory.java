@@ -64,8 +64,8 @@ public final class NativeDirectory {
     return Path.of(System.getProperty("java.io.tmpdir"));
   }
 
-  /** Never one that other users may write to. Systemd sets the two variables. */
-  private static Optional<Path> own() {
+  /** A lasting directory that other users may not write to. Systemd sets the two variables. */
+  public static Optional<Path> own() {
     return Stream.concat(
             Stream.of(UserCache.directory().resolve("native")),
             Stream.of("STATE_DIRECTORY", "XDG_RUNTIME_DIR")

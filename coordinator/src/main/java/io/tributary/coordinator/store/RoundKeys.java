@@ -2,6 +2,7 @@ package io.tributary.coordinator.store;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.store.AtomicRename;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -13,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -182,7 +182,7 @@ final class RoundKeys {
   synchronized void keep(int round, Path keptDirectory) throws IOException {
     forget(round);
     if (Files.exists(file(round))) {
-      Files.move(file(round), keptDirectory.resolve(KEPT), StandardCopyOption.ATOMIC_MOVE);
+      AtomicRename.move(file(round), keptDirectory.resolve(KEPT));
       DurableFiles.syncDirectory(keptDirectory);
       DurableFiles.syncDirectory(directory);
     }

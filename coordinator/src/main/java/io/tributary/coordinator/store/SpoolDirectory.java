@@ -2,6 +2,7 @@ package io.tributary.coordinator.store;
 
 import io.tributary.common.algorithm.UpdateReader;
 import io.tributary.common.algorithm.UpdateSource;
+import io.tributary.common.store.AtomicRename;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.SpoolCipher;
@@ -14,7 +15,6 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -127,7 +127,7 @@ final class SpoolDirectory {
     DurableFiles.syncDirectory(keptDirectory.get());
     DurableFiles.syncDirectory(keptDirectory.get().toAbsolutePath().getParent());
     try {
-      Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
+      AtomicRename.move(file, target);
     } catch (NoSuchFileException e) {
       return; // kept before a crash
     }

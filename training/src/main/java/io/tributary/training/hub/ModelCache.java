@@ -1,12 +1,12 @@
 package io.tributary.training.hub;
 
+import io.tributary.common.store.AtomicRename;
 import io.tributary.common.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -93,7 +93,7 @@ final class ModelCache {
       } catch (UnsupportedOperationException | FileSystemException noLinks) {
         Files.copy(blob(file), fresh); // not moved: another snapshot may link to it
       }
-      Files.move(fresh, entry, StandardCopyOption.ATOMIC_MOVE);
+      AtomicRename.move(fresh, entry);
     } finally {
       Files.deleteIfExists(fresh);
     }

@@ -1,6 +1,7 @@
 package io.tributary.training.hub;
 
 import io.tributary.common.model.BaseModel;
+import io.tributary.training.natives.PlatformSupport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -24,7 +25,11 @@ final class SnapshotFetch {
   /** Fetches all but the weights, and returns the revision's commit. */
   String smallFiles(String revision) throws IOException, HubException {
     String commit = config(revision);
-    for (String file : ModelFiles.optional(cache.snapshot(commit))) {
+    List<String> files = ModelFiles.optional(cache.snapshot(commit));
+    if (cache.has(commit, ModelFiles.CONFIG)) { // an adapter is judged by its base model
+      PlatformSupport.requireBeforeDownload(!files.contains(ModelFiles.PROCESSOR));
+    }
+    for (String file : files) {
       obtain(commit, file);
     }
     return commit;

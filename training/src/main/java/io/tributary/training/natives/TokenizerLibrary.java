@@ -4,6 +4,7 @@ import ai.djl.huggingface.tokenizers.jni.LibUtils;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.system.NativeDirectory;
 import io.tributary.common.system.NativeFailure;
+import io.tributary.common.system.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,24 +33,30 @@ public final class TokenizerLibrary {
    */
   public static synchronized void load() {
     if (!tried) {
-      prepare();
-      try {
-        LibUtils.checkStatus();
-      } catch (RuntimeException
-          | UnsatisfiedLinkError
-          | ExceptionInInitializerError
-          | AssertionError e) {
-        failure =
-            absentOn(System.getProperty("os.name"), System.getProperty("os.arch"))
-                .orElseGet(() -> NativeFailure.explain(e));
-      } finally {
-        deleteUnpacked();
-      }
+      failure =
+          absentOn(System.getProperty("os.name"), System.getProperty("os.arch"))
+              .or(TokenizerLibrary::tryToLoad)
+              .orElse(null);
       tried = true;
     }
     if (failure != null) {
       throw UserErrorException.failed(
           "the native library for tokenizer.json cannot be loaded: " + failure);
+    }
+  }
+
+  private static Optional<String> tryToLoad() {
+    prepare();
+    try {
+      LibUtils.checkStatus();
+      return Optional.empty();
+    } catch (RuntimeException
+        | UnsatisfiedLinkError
+        | ExceptionInInitializerError
+        | AssertionError e) {
+      return Optional.of(NativeFailure.explain(e));
+    } finally {
+      deleteUnpacked();
     }
   }
 
@@ -66,7 +73,7 @@ public final class TokenizerLibrary {
             != null
         ? Optional.empty()
         : Optional.of(
-            "there is none for %s on %s. Use a Linux container, or a model with tokenizer: bytes"
+            "there is none for %s on %s, so use a Linux container, or a model with tokenizer: bytes"
                 .formatted(system, processor));
   }
 
@@ -77,8 +84,8 @@ public final class TokenizerLibrary {
    * <p>DJL would keep the library in {@code ~/.djl.ai} for ever, one copy for each version. Unless
    * {@code ENGINE_CACHE_DIR} (DJL's own setting, as environment variable or system property) names
    * a directory to keep it in, it goes to a fresh directory that only this user can enter, and is
-   * deleted as soon as it is loaded; where a loaded file cannot be deleted (Windows), when the
-   * process ends.
+   * deleted as soon as it is loaded. Windows cannot delete a loaded file, so there all processes
+   * share one copy in the cache.
    */
   private static void prepare() {
 
@@ -86,6 +93,11 @@ public final class TokenizerLibrary {
       System.setProperty(name, "true");
     }
     if (System.getenv(CACHE_DIRECTORY) == null && System.getProperty(CACHE_DIRECTORY) == null) {
+      Optional<Path> kept = OperatingSystem.isWindows() ? NativeDirectory.own() : Optional.empty();
+      if (kept.isPresent()) {
+        System.setProperty(CACHE_DIRECTORY, kept.get().toString());
+        return;
+      }
       try {
         scratch = Files.createTempDirectory(NativeDirectory.find(), "tributary-tokenizers");
         System.setProperty(CACHE_DIRECTORY, scratch.toString());

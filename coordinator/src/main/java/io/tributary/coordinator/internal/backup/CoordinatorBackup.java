@@ -5,6 +5,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.AtomicRename;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.store.NewTarget;
@@ -19,7 +20,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,7 +125,7 @@ public record CoordinatorBackup(String directory, List<Job> jobs, List<String> n
             throw UserErrorException.failed("no backup was made: it was interrupted");
           }
           Files.deleteIfExists(target);
-          Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+          AtomicRename.move(unfinished, target);
         }
         DurableFiles.syncDirectory(target.getParent());
         return new CoordinatorBackup(target.toString(), jobs, notes(config, files.damaged()));

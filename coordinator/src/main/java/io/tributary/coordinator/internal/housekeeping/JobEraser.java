@@ -5,6 +5,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.store.AtomicRename;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.CoordinatorConfig;
@@ -25,7 +26,6 @@ import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -174,10 +174,7 @@ public final class JobEraser {
   private void move(Path file, JobRow job) throws IOException {
     if (Files.exists(file)) {
       try {
-        Files.move(
-            file,
-            deleted.trash(job).resolve(UUID.randomUUID().toString()),
-            StandardCopyOption.ATOMIC_MOVE);
+        AtomicRename.move(file, deleted.trash(job).resolve(UUID.randomUUID().toString()));
       } catch (AtomicMoveNotSupportedException e) {
         ScratchDirectory.deleteTree(file); // this part of the home is on another disk
       }
