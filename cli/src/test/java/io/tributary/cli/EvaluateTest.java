@@ -9,9 +9,13 @@ import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +25,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EvaluateTest extends ExampleFederation {
   private static final String SIMULATE =
       "simulate --job ~job.yaml --precision float32 --out ~run --data ";
+
+  private static final Map<TinyTask, JsonNode> SHARED_RUNS = new EnumMap<>(TinyTask.class);
+  @TempDir static Path shared;
+
+  /** Trains a task once for all tests that only inspect its model, below {@link #shared}. */
+  private static JsonNode sharedRun(TinyTask task) throws IOException {
+    if (!SHARED_RUNS.containsKey(task)) {
+      Workspace there = new Workspace(Files.createDirectories(shared.resolve(task.name())));
+      task.write(there, "");
+      SHARED_RUNS.put(task, there.json(SIMULATE + "~sites --test ~test.jsonl"));
+    }
+    return SHARED_RUNS.get(task);
+  }
 
   private static void assertSame(JsonNode actual, JsonNode expected) {
     assertThat(List.of(actual, expected)).allMatch(JsonNode::isNumber);
@@ -36,10 +53,11 @@ class EvaluateTest extends ExampleFederation {
   @EnumSource(TinyTask.class)
   void aModelOfTextsScoresAsOnItsSimulationsTestSetAlsoOutsideItsHome(TinyTask task)
       throws IOException {
-    task.write(new Workspace(directory), "");
-    JsonNode run = json(SIMULATE + "~sites --test ~test.jsonl");
-    copyModel();
-    JsonNode scores = json("evaluate --model ~copy --data ~test.jsonl");
+    JsonNode run = sharedRun(task);
+    Workspace there = new Workspace(shared.resolve(task.name()));
+    NewModelDirectory.keep(
+        there.directory().resolve("copy"), ModelDirectory.at(there.directory().resolve("run")));
+    JsonNode scores = there.json("evaluate --model ~copy --data ~test.jsonl");
     assertSame(scores.path("loss"), run.path("testLoss"));
     String key = task.score.equals("loss") ? "accuracy" : task.score;
     assertSame(scores.path(key), run.path("testScores").path(key));
@@ -224,15 +242,16 @@ class EvaluateTest extends ExampleFederation {
   @ParameterizedTest
   @EnumSource(names = {"CLASSES", "CHAT"})
   void anExportScoresAsItsRunAndIsNotComparedWithItself(TinyTask task) throws IOException {
-    task.write(new Workspace(directory), "");
-    JsonNode run = json(SIMULATE + "~sites --test ~test.jsonl");
-    run(0, "model export --model ~run --format safetensors --out ~merged");
-    JsonNode scores = json("evaluate --model ~merged --data ~test.jsonl");
+    JsonNode run = sharedRun(task);
+    Workspace there = new Workspace(shared.resolve(task.name()));
+    there.run(0, "model export --model ~run --format safetensors --out ~merged");
+    JsonNode scores = there.json("evaluate --model ~merged --data ~test.jsonl");
     assertSame(scores.path("loss"), run.path("testLoss"));
     assertThat(scores.hasNonNull("base")).isFalse();
-    run(0, "model export --model ~run --format peft --out ~adapter");
+    there.run(0, "model export --model ~run --format peft --out ~adapter");
     assertSame(
-        json("evaluate --model ~adapter --data ~test.jsonl").path("loss"), run.path("testLoss"));
+        there.json("evaluate --model ~adapter --data ~test.jsonl").path("loss"),
+        run.path("testLoss"));
     if (task == TinyTask.CLASSES) {
       assertSame(scores.at("/constant/p"), run.at("/testScores/majorityP"));
       assertSame(scores.at("/constant/accuracy"), run.at("/testScores/majorityAccuracy"));

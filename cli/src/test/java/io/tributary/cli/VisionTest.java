@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pretrained model of images through the commands, with their defaults. */
 class VisionTest {
+  @TempDir static Path shared;
   @TempDir Path directory;
   private Workspace here;
 
@@ -47,6 +48,20 @@ class VisionTest {
         "job.yaml",
         "{name: a, rounds: 3, model: {from: '%s', tuning: {kind: %s}}, %s}"
             .formatted(from, tuning, keys));
+  }
+
+  /** Works beside a model that is trained once for all tests that only inspect it. */
+  private void enterSharedRun(String family, String tuning) throws IOException {
+    directory = shared.resolve(family + "-" + tuning);
+    here = new Workspace(directory);
+    if (!Files.exists(directory)) {
+      ImageSites.folders(directory.resolve("all"), 0, 40);
+      job(
+          Path.of(ImageSites.VIT).resolveSibling(family).toString(),
+          tuning,
+          "data: {classes: [dark, bright]}, local: {learning-rate: 0.005}");
+      here.run(0, "simulate --job ~job.yaml --data ~all --sites 2 --out ~run");
+    }
   }
 
   private List<CSVRecord> predict(String model, String data) throws IOException {
@@ -116,18 +131,13 @@ class VisionTest {
   })
   void anExportAnswersAsTheModelDoes(String family, String tuning, String format)
       throws IOException {
-    ImageSites.folders(directory.resolve("all"), 0, 40);
-    job(
-        Path.of(ImageSites.VIT).resolveSibling(family).toString(),
-        tuning,
-        "data: {classes: [dark, bright]}, local: {learning-rate: 0.005}");
-    here.run(0, "simulate --job ~job.yaml --data ~all --sites 2 --out ~run");
-    here.run(0, "model export --model ~run --format " + format + " --out ~export");
+    enterSharedRun(family, tuning);
+    here.run(0, "model export --model ~run --format %s --out ~%1$s".formatted(format));
     List<CSVRecord> ours = predict("~run", "~all");
     assertThat(ours).allMatch(row -> row.get("file").contains("/" + row.get("prediction") + "/"));
-    assertThat(probabilities(predict("~export", "~all")))
+    assertThat(probabilities(predict("~" + format, "~all")))
         .containsExactly(probabilities(ours), within(2e-4));
-    assertThat(directory.resolve("export/preprocessor_config.json")).exists();
+    assertThat(directory.resolve(format + "/preprocessor_config.json")).exists();
   }
 
   @Test
@@ -260,12 +270,7 @@ class VisionTest {
 
   @Test
   void aFileWithoutAnEndingIsAnsweredByItsContent() throws IOException {
-    ImageSites.folders(directory.resolve("all"), 0, 40);
-    job(
-        ImageSites.DINOV2,
-        "head-only",
-        "data: {classes: [dark, bright]}, local: {learning-rate: 0.02}");
-    here.run(0, "simulate --job ~job.yaml --data ~all --sites 2 --out ~run");
+    enterSharedRun("dinov2", "lora");
     Files.copy(directory.resolve("all/bright/1.png"), directory.resolve("upload"));
     assertThat(predict("~run", "~upload").get(0).get("prediction")).isEqualTo("bright");
   }
