@@ -26,6 +26,8 @@ import org.assertj.core.api.AbstractStringAssert;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class CertificateAuthorityTest {
@@ -43,6 +45,7 @@ class CertificateAuthorityTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void laysOutEveryFileWithKeysForTheOwnerOnly() throws IOException {
     assertThat(authority().init(HostNames.LOCAL, false)).hasSize(8).allMatch(Files::exists);
     assertThat(authority().issueSite(NORTH, false)).hasSize(3).allMatch(Files::exists);
@@ -151,6 +154,7 @@ class CertificateAuthorityTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void forceNeverFollowsALinkOrReplacesADirectory() throws IOException {
     Files.createDirectories(directory());
     Path elsewhere = Files.writeString(temporary.resolve("elsewhere"), "precious");
@@ -210,6 +214,7 @@ class CertificateAuthorityTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void refusesToMixThemBehindALinkToo() throws Exception {
     authority().init(HostNames.LOCAL, false);
     Path link = directory().resolveSibling("link-to-" + directory().getFileName());

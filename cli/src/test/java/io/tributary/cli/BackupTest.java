@@ -16,8 +16,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 @Timeout(180)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "a wrapping key needs POSIX permissions")
 class BackupTest extends ExampleFederation {
   private static final String CONFIG = " --config ~coordinator.yaml";
   private static final String BACKUP = "coordinator backup" + CONFIG + " --out ~";

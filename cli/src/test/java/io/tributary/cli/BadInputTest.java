@@ -22,6 +22,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
@@ -325,6 +327,7 @@ class BadInputTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void aWrappingKeyIsMadeForItsOwnerAloneAndNeverReplaced() throws IOException {
     Path key = directory.resolve("spool.key");
     Ran made = run("coordinator", "new-wrapping-key", "--out", key);

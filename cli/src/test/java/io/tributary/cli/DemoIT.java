@@ -14,6 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The demo as a user starts it: small, and interrupted. */
@@ -54,12 +56,14 @@ class DemoIT {
 
   @Test
   @Tag("repeats")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void soItDoesWithTheJobAsItIsShipped() throws Exception {
     small = false;
     endsWithOneJsonObjectAndASiteKilledAndBack();
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void endsWithOneJsonObjectAndASiteKilledAndBack() throws Exception {
     Path output = directory.resolve("out");
     Path home = directory.resolve("home");

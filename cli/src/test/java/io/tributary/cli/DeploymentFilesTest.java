@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Real Helm renders the chart, and this program understands what chart and unit would start. */
 class DeploymentFilesTest {
@@ -84,6 +86,7 @@ class DeploymentFilesTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void aUsersUnitNamesThisSitesFile() throws IOException {
     assertThat(SystemdUnit.unit(FILES, Path.of("/my 100%/client.yaml"), false))
         .contains(

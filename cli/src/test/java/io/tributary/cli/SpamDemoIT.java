@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The spam demo as a user starts it, on a few mails made here and the real weights. */
@@ -74,12 +76,14 @@ class SpamDemoIT {
   @Test
   @Tag("slow")
   @Tag("release")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void learnsAcrossSitesThatSeeOneKindEach() throws Exception {
     learns("--model", jar().toString());
   }
 
   @Test
   @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void findsItsEncoderByItself() throws Exception {
     learns();
   }

@@ -14,12 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What stands between a small command and its first line: the classes that the JVM loads. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
 class StartupIT {
   private static final Path DISTRIBUTION = Path.of(System.getProperty("tributary.dist"));
 
@@ -69,7 +71,7 @@ class StartupIT {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /dev/full")
   void outputThatIsLostFailsTheCommandUnlessItsReaderHasLeft() throws Exception {
     ProcessBuilder help = new ProcessBuilder(DISTRIBUTION + "/bin/tributary", "job", "--help");
     Process unread = help.start();

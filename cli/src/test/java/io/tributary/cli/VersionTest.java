@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class VersionTest {
@@ -21,6 +23,7 @@ class VersionTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void aCloneAndItsArchiveKnowTheirCommitAndAPlainCopyDoesNot() throws Exception {
     assumeTrue(Files.exists(Path.of("../.git")), "needs git, and the script as it is in a clone");
     Files.createDirectories(tree.resolve(SCRIPT).getParent());

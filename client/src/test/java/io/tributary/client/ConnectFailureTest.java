@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -71,6 +73,7 @@ final class ConnectFailureTest {
 
   @ParameterizedTest
   @EnumSource(TlsProvider.class)
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs more loopback addresses than 127.0.0.1")
   void aCertificateOfAnotherHostIsPermanent(TlsProvider provider) throws Exception {
     try (FakeCoordinator coordinator = new FakeCoordinator(ours)) {
       WireConnectException failure =

@@ -11,9 +11,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The table's logic, on commands that only print a file. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
 class BenchAllCommandTest {
   @TempDir Path checkout;
   private Path page;

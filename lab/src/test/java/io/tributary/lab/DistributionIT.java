@@ -11,9 +11,12 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What users install: neither this module nor the maths library where it does not belong. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
 class DistributionIT {
   private static final Path DISTRIBUTION = Path.of(System.getProperty("tributary.dist"));
 

@@ -32,6 +32,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real processes of the distribution over real TLS: one killed, one lying, one silent. */
@@ -114,6 +116,7 @@ class FederationIT {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void goesOnWithOneSiteKilledOneLyingAndOneSilentAndTakesTheKilledOneBack() throws Exception {
     // More rounds than it takes to come back, however long that is: the test ends the job.
     JobSpec job = job(JOB.formatted(10_000, 5, 2, 1_000));
@@ -235,7 +238,7 @@ class FederationIT {
     }
     Process process =
         new ProcessBuilder(
-                distribution().resolve("bin/tributary").toString(),
+                Launcher.of(distribution()).command().get(0),
                 "simulate",
                 "--job=" + directory.resolve("given-job.yaml"),
                 "--data=" + data,

@@ -2,6 +2,7 @@ package io.tributary.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.system.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,8 +35,11 @@ record Release(String commit) {
         } else {
           Files.copy(zip, path);
         }
-        Files.setPosixFilePermissions(
-            path, PosixFilePermissions.fromString(entry.isDirectory() ? "rwx------" : "rw-------"));
+        if (!OperatingSystem.isWindows()) {
+          Files.setPosixFilePermissions(
+              path,
+              PosixFilePermissions.fromString(entry.isDirectory() ? "rwx------" : "rw-------"));
+        }
       }
     }
   }

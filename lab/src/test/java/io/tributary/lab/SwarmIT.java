@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -77,6 +79,7 @@ class SwarmIT {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void everyClientGetsItsReceiptsAndTheModelsAreTheWeightedMean() throws Exception {
     Ran ran = swarm("--clients", "" + CLIENTS, "--rounds", "" + ROUNDS, "--warmup-rounds", "1");
     assertThat(ran.exitCode()).as(ran.all()).isZero();

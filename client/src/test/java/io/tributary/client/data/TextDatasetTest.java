@@ -87,6 +87,7 @@ final class TextDatasetTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void doesNotFollowLinkedDirectories() throws Exception {
     write("texts/a.txt", "inside");
     Files.createSymbolicLink(directory.resolve("texts/loop"), directory.resolve("texts"));
@@ -186,7 +187,7 @@ final class TextDatasetTest {
 
   @Test
   @Timeout(300)
-  @DisabledOnOs(OS.WINDOWS)
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs /dev/zero")
   void refusesADeviceWithoutReadingIt() {
     assertThatThrownBy(() -> TextDataset.read(Path.of("/dev/zero")))
         .isInstanceOf(UserErrorException.class)

@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,6 +25,7 @@ class Dl4jTrialTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void aProcessThatDiesHangsOrSaysNothingHasNotPassed() throws IOException {
     assertThat(outcome("echo no kernel image >&2; kill -9 $$", 60))
         .isEqualTo("no: its process ended with exit code 137: no kernel image");
@@ -42,6 +45,7 @@ class Dl4jTrialTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void aMissingLibraryThatTheBackendOnlyPrintsIsNamed() throws IOException {
     assertThat(
             outcome(

@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ExchangeFileTest {
@@ -82,6 +84,7 @@ class ExchangeFileTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void followsNoLink() throws IOException {
     Path elsewhere = Files.write(directory.resolve("elsewhere"), new byte[4]);
     Files.createSymbolicLink(path, elsewhere);

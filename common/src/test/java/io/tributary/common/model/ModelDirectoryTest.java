@@ -16,6 +16,8 @@ import java.util.HexFormat;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ModelDirectoryTest {
@@ -129,6 +131,7 @@ class ModelDirectoryTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void aDeviceInPlaceOfTheDescriptionIsNotRead() throws IOException {
     assumeThat(Path.of("/dev/zero")).exists();
     Files.createSymbolicLink(

@@ -13,6 +13,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class DurableFilesTest {
@@ -31,6 +33,7 @@ class DurableFilesTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void createsOwnerOnlyFilesAndDirectories() throws IOException {
     Path deep = directory.resolve("a/b");
     DurableFiles.createOwnerOnlyDirectories(deep);
@@ -54,6 +57,7 @@ class DurableFilesTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void replacingAnOpenFileByAnOwnerOnlyOneClosesIt() throws IOException {
     Path token = directory.resolve("token");
     DurableFiles.write(token, OLD);

@@ -17,12 +17,15 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class HomeLockTest {
   @TempDir Path directory;
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void refusesTheSameHomeInTheSameProcessUntilItIsFreed() throws IOException {
     Path home = directory.resolve("home");
     try (HomeLock lock = HomeLock.acquire(home)) {

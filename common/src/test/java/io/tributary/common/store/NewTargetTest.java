@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class NewTargetTest {
@@ -94,6 +96,7 @@ class NewTargetTest {
 
   /** A link that leads nowhere is something, too: through it, another place would be written. */
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void aDanglingLinkIsNotFollowed() throws IOException {
     Files.createSymbolicLink(target, parent.resolve("nowhere"));
     assertThatThrownBy(() -> NewTarget.file(target, out -> out.write(TEXT)))

@@ -31,6 +31,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ChunkSpoolTest {
@@ -246,6 +248,7 @@ class ChunkSpoolTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void keepsTheFileToItsOwner() throws IOException {
     ChunkSpool.open(file, manifest).close();
     assertThat(Files.getPosixFilePermissions(file))

@@ -2,7 +2,6 @@ package io.tributary.coordinator.ledger;
 
 import io.tributary.common.tls.SiteName;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -43,7 +42,7 @@ final class CommitLoop {
                 CommitLoop.class.getName(),
                 home.toString(),
                 sites)
-            .redirectError(new File("/dev/null"))
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
     List<SiteName> named = new ArrayList<>();
     try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {

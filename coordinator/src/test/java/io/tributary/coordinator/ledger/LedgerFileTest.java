@@ -26,6 +26,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class LedgerFileTest {
@@ -38,6 +40,7 @@ class LedgerFileTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void keepsItsFilesToTheirOwner() throws IOException {
     try (Ledger ledger = open()) {
       Rows.begin(ledger);
@@ -192,6 +195,7 @@ class LedgerFileTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void clearsAwayWhatACrashLeftOfAFirstStart() throws IOException {
     for (String left : List.of("ledger.db.tmp", "ledger.db.tmp-journal")) {
       Files.writeString(home.resolve(left), "half");

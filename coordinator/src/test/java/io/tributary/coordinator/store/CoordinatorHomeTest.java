@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class CoordinatorHomeTest {
@@ -28,6 +30,7 @@ class CoordinatorHomeTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void aRunHasDirectoriesOfItsOwnForItsOwnerOnly() throws IOException {
     try (CoordinatorHome home = CoordinatorHome.open(directory)) {
       JobDirectory run = home.job("a-job");

@@ -58,6 +58,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -371,6 +373,7 @@ class LogReplayTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a wrapping key needs POSIX permissions")
   void replaysEncipheredUpdatesWithTheWrappingKeyOnly() throws IOException {
     Path key = home.resolve("wrapping.key");
     SpoolEncryption.createWrappingKey(key, new SecureRandom());

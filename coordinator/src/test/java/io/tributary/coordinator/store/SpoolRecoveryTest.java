@@ -28,9 +28,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a new process finds: damaged, missing, stale, enciphered and kept spools. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "a wrapping key needs POSIX permissions")
 class SpoolRecoveryTest {
   private static final String RUN_ID = Samples.RUN.runId();
   private static final TaskId TASK = Samples.task(1, 1);

@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
@@ -53,6 +55,7 @@ class TasksTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void cancellingEndsTheProcessAndDeletesItsFiles() throws Exception {
     Task task = new Task("a", "ada", directory.resolve("a"), true);
     CompletableFuture<String> pid = new CompletableFuture<>();
@@ -73,6 +76,7 @@ class TasksTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void aWorkerThatDiesIsExplained() {
     Task task = new Task("a", "ada", directory.resolve("a"), true);
     task.run(shell("echo a warning; exit 137"), ORDER);

@@ -18,6 +18,8 @@ import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ModelCacheTest {
@@ -27,6 +29,7 @@ class ModelCacheTest {
   @TempDir Path directory;
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void aModelThatIsPartlyFrozenLacksOnlyTheChunksThatMoved() throws IOException {
     byte[] first = bytes(1);
     receive(first, false);

@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class SiteHomeTest {
@@ -78,6 +80,7 @@ final class SiteHomeTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void keepsItsFilesToTheOwner() throws Exception {
     SiteHome home = SiteHome.open(directory.resolve("home"));
     for (Path kept : new Path[] {home.outbox(), home.receipts(), home.log(), home.models()}) {

@@ -25,6 +25,8 @@ import net.jqwik.api.constraints.Size;
 import net.jqwik.api.lifecycle.BeforeContainer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ReceiptStoreTest {
@@ -62,6 +64,7 @@ final class ReceiptStoreTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
   void keepsTheSameReceiptOnceAndAnotherBesideIt() throws Exception {
     ReceiptStore store = storeIn(directory);
     SignedStatement other = signed(Statements.digest("other"));
