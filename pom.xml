@@ -47,7 +47,9 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
-    <!-- Two thirds of the compiler's time. The launcher of a checkout leaves it out by another harmless option. -->
+    <!-- The profile lint uses these three. -->
+    <lint.skip>false</lint.skip>
+    <javac.strict>-Werror</javac.strict>
     <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF ${nullaway}</javac.checks>
     <!-- NullAway checks every package but these, which are older than the check. A new package below one
          of them is checked too. Names may be taken out, but never added. -->
@@ -123,9 +125,10 @@
     <tributary.schedules>1000</tributary.schedules>
     <!-- Cases of each property test. -->
     <tests.tries>250</tests.tries>
-    <!-- Tests and their processes live for seconds: the optimizing compiler costs more than it gains,
-         but for the hottest loops. -->
-    <tests.jit>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000</tests.jit>
+    <!-- In quick tests the optimizing compiler costs more than it gains. Slow tests, and the vector
+         kernels, get it for their hottest loops. -->
+    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=160m</tests.jit>
+    <tests.jit.hottest>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000</tests.jit.hottest>
     <tests.jvm>-XX:+UseSerialGC ${tests.jit}</tests.jvm>
     <tests.processes.jvm>-XX:TieredStopAtLevel=1</tests.processes.jvm>
     <!-- Test classes at a time. Each JVM compiles the same code again, so a module that is built
@@ -535,31 +538,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>
           <configuration>
-            <showWarnings>true</showWarnings>
-            <showDeprecation>true</showDeprecation>
             <parameters>true</parameters>
-            <compilerArgs>
-              <!-- classfile: Commons CSV names an annotation that it does not bring along. -->
-              <arg>-Xlint:all,-processing,-serial,-options,-classfile${lint.extra}</arg>
-              <!-- What would fail the javadoc of a release fails every build. -->
-              <arg>-Xdoclint:all/protected,-missing</arg>
-              <arg>-Werror</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>${javac.checks}</arg>
-            </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
         </plugin>
         <plugin>
@@ -719,32 +698,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>format-check</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>declared-is-used</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>analyze-only</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
@@ -791,26 +744,41 @@
       <properties>
         <tests.excluded>none</tests.excluded>
         <tests.tries>2000</tests.tries>
+        <tests.jit>${tests.jit.hottest}</tests.jit>
         <!-- Processes run as they do for users. -->
         <tests.processes.jvm>-XX:TieredStopAtLevel=4</tests.processes.jvm>
         <tests.processes.forks>2</tests.processes.forks>
       </properties>
     </profile>
     <profile>
-      <!-- ./tributary compiles without Error Prone, and leaves this mark in the module. The compiler would
-           take its classes as up to date, so the next build with the checks deletes them. -->
-      <id>unchecked-classes</id>
-      <activation>
-        <property>
-          <name>!javac.checks</name>
-        </property>
-        <file>
-          <exists>${basedir}/target/unchecked</exists>
-        </file>
-      </activation>
+      <!-- Error Prone, NullAway, javac's warnings, the format and the declared dependencies.
+           Together they take five times as long as compiling. CI always runs them. -->
+      <id>lint</id>
       <build>
         <plugins>
           <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>linters-run</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>[17,26)</version>
+                      <level>WARN</level>
+                      <message>The linters are left out, because they do not run on JDK ${java.version}: use JDK 17 to 25 for them.</message>
+                    </requireJavaVersion>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- The compiler would take the classes of a build without linters as up to date. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-clean-plugin</artifactId>
             <executions>
@@ -821,24 +789,113 @@
                   <goal>clean</goal>
                 </goals>
                 <configuration>
+                  <skip>${lint.skip}</skip>
                   <excludeDefaultDirectories>true</excludeDefaultDirectories>
                   <filesets>
                     <fileset>
-                      <directory>${project.basedir}/target/classes</directory>
+                      <directory>${project.build.outputDirectory}</directory>
                     </fileset>
                     <fileset>
-                      <directory>${project.basedir}/target</directory>
-                      <includes>
-                        <include>unchecked</include>
-                      </includes>
+                      <directory>${project.build.testOutputDirectory}</directory>
                     </fileset>
                   </filesets>
                 </configuration>
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <showDeprecation>true</showDeprecation>
+              <compilerArgs>
+                <!-- classfile: Commons CSV names an annotation that it does not bring along. -->
+                <arg>-Xlint:all,-processing,-serial,-options,-classfile${lint.extra}</arg>
+                <!-- What would fail the javadoc of a release fails here. -->
+                <arg>-Xdoclint:all/protected,-missing</arg>
+                <arg>${javac.strict}</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>${javac.checks}</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format-check</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <configuration>
+                  <skip>${lint.skip}</skip>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>declared-is-used</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>analyze-only</goal>
+                </goals>
+                <configuration>
+                  <skip>${lint.skip}</skip>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Error Prone and the formatter use javac's internals, and crash on JDK 27. -->
+      <id>jdk26-without-linters</id>
+      <activation>
+        <jdk>[26,)</jdk>
+      </activation>
+      <properties>
+        <lint.skip>true</lint.skip>
+        <javac.strict>-nowarn</javac.strict>
+        <javac.checks>-XDcompilePolicy=byTodo</javac.checks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- .ci/module checks one module, and only compiles those that it depends on. -->
+      <id>other-module</id>
+      <activation>
+        <property>
+          <name>checked.package</name>
+        </property>
+        <file>
+          <missing>${basedir}/src/main/java/io/tributary/${checked.package}</missing>
+        </file>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <lint.skip>true</lint.skip>
+        <javac.strict>-nowarn</javac.strict>
+        <javac.checks>-XDcompilePolicy=byTodo</javac.checks>
+      </properties>
     </profile>
     <profile>
       <!-- JDK 21 and later lint what a record or a builder does in its constructor; 17 does not know the key. -->
@@ -851,9 +908,9 @@
       </properties>
     </profile>
     <profile>
-      <id>jdk22-native-access</id>
+      <id>jdk24-native-access</id>
       <activation>
-        <jdk>[22,)</jdk>
+        <jdk>[24,)</jdk>
       </activation>
       <properties>
         <jvm.native.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.native.access>
@@ -899,11 +956,11 @@
       </properties>
     </profile>
     <profile>
+      <!-- Also for Windows on ARM, which has no natives of its own, but emulates a Java for x64. -->
       <id>natives-windows-x86_64</id>
       <activation>
         <os>
           <family>windows</family>
-          <arch>amd64</arch>
         </os>
       </activation>
       <properties>

@@ -18,7 +18,7 @@
     <maven.compiler.release/>
     <!-- As the launcher does, so that the tests run the kernels of the Vector API.
          XLM-R's weights alone exceed JavaCPP's default, which is the size of the heap. -->
-    <tests.jvm>-XX:+UseSerialGC -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit} --add-exports=java.base/jdk.internal.module=ALL-UNNAMED</tests.jvm>
+    <tests.jvm>-XX:+UseSerialGC -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit.hottest} --add-exports=java.base/jdk.internal.module=ALL-UNNAMED</tests.jvm>
   </properties>
 
   <dependencies>

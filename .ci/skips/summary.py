@@ -12,7 +12,7 @@ from collections import Counter
 from pathlib import Path
 from typing import NamedTuple
 
-SLOWEST_SHOWN = 25
+SLOWEST_SHOWN = 30
 MAX_REASON_SHOWN = 300
 
 
@@ -52,25 +52,27 @@ def is_allowed(skip: Outcome, allowed: list[tuple[str, str]]) -> bool:
     return any(test in (skip.test, skip.test_class) and reason in skip.reason for test, reason in allowed)
 
 
-def print_slowest(outcomes: list[Outcome]) -> None:
-    millis: Counter[str] = Counter()
-    for outcome in outcomes:
-        millis[outcome.test_class] += outcome.millis
-    print("The slowest test classes:")
-    for test_class, total in millis.most_common(SLOWEST_SHOWN):
-        print(f"{total // 1000:6} s  {test_class}")
+def print_slowest(millis: Counter[str]) -> None:
+    print("The slowest test classes, each beside others:")
+    for name, total in millis.most_common(SLOWEST_SHOWN):
+        print(f"{total // 1000:6} s  {name}")
 
 
 def main(allowed_file: Path, directories: list[Path]) -> int:
     allowed = read_allowed(allowed_file)
     outcomes: list[Outcome] = []
+    millis: Counter[str] = Counter()
     problems = []
     for directory in directories:
         of_run = read_outcomes(directory)
         if not of_run:
             problems.append(f"no test has recorded its outcome in {directory}")
-        outcomes += of_run
-    print_slowest(outcomes)
+        for outcome in of_run:
+            if outcome.status == "timed":
+                millis[f"{outcome.test} ({directory.name})"] += outcome.millis
+            else:
+                outcomes.append(outcome)
+    print_slowest(millis)
     for outcome in outcomes:
         described = f"{outcome.test}: {outcome.reason[:MAX_REASON_SHOWN]}"
         if outcome.status == "failed":

@@ -72,7 +72,7 @@ def _java() -> str:
 def _build() -> None:
     if os.name == "nt":
         maven = shutil.which("mvn") or str(_ROOT / "mvnw.cmd")
-        command = [maven, "-B", "-Dmaven.test.skip=true", "-Dspotless.check.skip=true", "-Dwheel.skip=true", "package"]
+        command = [maven, "-B", "-Dmaven.test.skip=true", "-Dwheel.skip=true", "package"]
     else:
         # Without this jar the launcher always builds: it does not watch all that a wheel holds.
         for jar in _TARGET.glob("tributary-cli-*.jar"):

@@ -14,7 +14,12 @@ final class Commit {
   private static final String ARCHIVED = "$Format:%H$";
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    Files.writeString(Path.of(arguments[1]), of(Path.of(arguments[0])) + "\n");
+    Path file = Path.of(arguments[1]);
+    String commit = of(Path.of(arguments[0])) + "\n";
+    // A newer file would make a new jar, and the modules that use it would be compiled again.
+    if (!Files.exists(file) || !Files.readString(file).equals(commit)) {
+      Files.writeString(file, commit);
+    }
   }
 
   private static String of(Path root) throws InterruptedException {
