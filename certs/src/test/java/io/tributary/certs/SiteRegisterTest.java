@@ -16,6 +16,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,6 +68,7 @@ class SiteRegisterTest {
   }
 
   @Test
+  @Tag("slow")
   void renewalsKeepKeyAndLifeAndDoNotPileUp() {
     PeerIdentity.Site site = signed("a");
     assertThat(onDay(10).renew(site).get(0)).isEqualTo(site.certificate());
@@ -103,6 +105,7 @@ class SiteRegisterTest {
   }
 
   @Test
+  @Tag("slow")
   void noChangedByteOfARequestGivesAnotherKeyOrName() {
     byte[] der = request("a").der();
     int refusals = 0;

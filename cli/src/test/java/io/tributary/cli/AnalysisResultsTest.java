@@ -45,6 +45,7 @@ class AnalysisResultsTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void theOddsRatioOfATwoByTwoTableIsWoolfsInEveryForm() throws IOException {
     JsonNode analysis =
         json(simulation("logistic --label status --covariates =smoker")).get("analysis");
@@ -70,6 +71,7 @@ class AnalysisResultsTest extends ExampleFederation {
     "linear --label follow_up, ',20.16666'",
     "poisson --label follow_up, ',20.16666'"
   })
+  @Tag("slow")
   void aRegressionOnACategoryPredictsTheMeanOfEachLevel(String options, String mean)
       throws IOException {
     run(0, simulation(options + " --covariates =smoker"));
@@ -80,6 +82,7 @@ class AnalysisResultsTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void treesAreScoredAndPredictDespiteMissingValues() throws IOException {
     String simulation = simulation("trees --label status");
     change("j.yaml", "count: 100", "count: 2");
@@ -109,6 +112,7 @@ class AnalysisResultsTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void tableOneHasAColumnForAllAndForEachSite() {
     assertThat(run(0, simulation("table-one")))
         .containsIgnoringWhitespaces("status=died, n (%) 60 (50.0) 30 (50.0) 30 (50.0)");
@@ -139,6 +143,7 @@ class AnalysisResultsTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void thinningLeavesMediansAndTestsAsTheyAreWithoutRules() throws IOException {
     String simulation = simulation("kaplan-meier --label status --group =smoker");
     JsonNode thinned = json(simulation).at("/analysis/findings");
@@ -163,6 +168,7 @@ class AnalysisResultsTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void filesAreSitesAndTheReportHasShortQuartilesAndAJobWithoutTraining() throws IOException {
     Path sites = Files.createDirectory(directory.resolve("sites"));
     for (String file : List.of("east.csv", "west.csv")) {

@@ -41,6 +41,7 @@ class AttackCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aUsersTableIsAttackedAndPoisonedIntoOneReport() throws IOException {
     String said =
         run(
@@ -99,6 +100,7 @@ class AttackCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aBrokenJavaAttackIsBlamedAndNotTributary() throws IOException {
     String source =
         """

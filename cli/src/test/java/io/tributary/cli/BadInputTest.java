@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -272,6 +273,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("slow")
   void certsSaysHowAnotherHostIsNamedAndWhatANewRootDestroys() {
     Ran made = run("certs", "init", "--dir", directory.resolve("new"));
     assertThat(made.err()).contains("127.0.0.1", "issue --dir", "--coordinator --host NAME");
@@ -295,6 +297,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("slow")
   void everyQuestionAboutJobsNeedsARunningCoordinator() throws IOException {
     Path config = coordinator(0, "coordinator");
     Path job = job("", "");
@@ -396,6 +399,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("slow")
   void aCommandThatIsMadeForItsWordsHasTheHelpOfTheWholeOne() {
     List<CommandLine> commands = new ArrayList<>(List.of(Main.commandLine()));
     for (int i = 0; i < commands.size(); i++) {
@@ -427,6 +431,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("slow")
   void everyCommandHasHelpWithAnExample() {
     for (List<String> words :
         List.of(

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,6 +79,7 @@ class CallsFromJavaTest {
   }
 
   @Test
+  @Tag("slow")
   void aStudyGivesTheSameModelsWhenAnotherMachineTakesItsJobs() throws Exception {
     List<Study.Setting> settings =
         List.of(new Study.Setting("slow", Map.of("local.learning-rate", "0.1"), scenario()));
@@ -119,6 +121,7 @@ class CallsFromJavaTest {
   }
 
   @Test
+  @Tag("slow")
   void poisoningIsTriedInEveryKind() throws Exception {
     PoisoningExperiment.Result result =
         new PoisoningExperiment(new Poisoning(1, -2, 0), 3, List.of("median"), 2, null)

@@ -13,11 +13,13 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Conversations from a site's file to an answer, by the commands that people give. */
 @Timeout(300)
+@Tag("slow")
 class ChatTest extends ExampleFederation {
   private static final String ANSWER =
       "generate --model ~run --chat --temperature 0 --max-tokens 9 --prompt ";

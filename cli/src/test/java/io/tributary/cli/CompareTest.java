@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +52,7 @@ class CompareTest extends ExampleFederation {
 
   @ParameterizedTest
   @EnumSource(names = {"CLASSES", "ENTITIES", "PLAIN", "CHAT"})
+  @Tag("slow")
   void theFederationScoresAsItsSitesReportedAndASiteAloneAsAFederationOfOne(TinyTask task)
       throws IOException {
     task.write(new Workspace(directory), "");
@@ -71,6 +73,7 @@ class CompareTest extends ExampleFederation {
 
   @ParameterizedTest
   @EnumSource(names = {"ENTITIES", "NUMBERS", "CHAT"})
+  @Tag("slow")
   void theBaselinesOfAPrivateJobOnTextsLearnWithoutNoise(TinyTask task) throws IOException {
     task.write(new Workspace(directory), PRIVATE + ",");
     JsonNode compared = json(SIMULATE + "~sites --compare --out ~run").path("comparison");
@@ -108,6 +111,7 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void theReportDrawsTheTableAndWorkersChangeNothing() throws IOException {
     copy("patients");
     patients("");
@@ -173,6 +177,7 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aRealSiteComparesWithoutACoordinator() throws Exception {
     federate("patients");
     patients("keep: best");
@@ -197,6 +202,7 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aPrivateJobIsComparedOnItsDataSetAndSecretSplitAndChangesNothingInTheHome()
       throws Exception {
     federate("patients");
@@ -212,6 +218,7 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void allRunsAreComparedOnTheTestSetToo() throws IOException {
     TinyTask.CLASSES.write(new Workspace(directory), "");
     JsonNode run = json(SIMULATE + "~sites --compare --test ~test.jsonl --out ~run");
@@ -231,6 +238,7 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aPrivateComparisonUsesEveryRowAndABatchHasEachAtMostOnce() throws IOException {
     copy("patients");
     patients(PRIVATE);
@@ -243,6 +251,7 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aFileThatWasRemovedSinceTheJobIsWarnedOf() throws Exception {
     federate("patients");
     patients("");

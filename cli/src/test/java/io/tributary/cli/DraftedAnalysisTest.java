@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,7 @@ class DraftedAnalysisTest extends ExampleFederation {
 
   /** The figures here and in the next test are those of R's package survival. */
   @Test
+  @Tag("slow")
   void lungAtItsEighteenSitesHasCurves() throws IOException {
     JsonNode found = lung("kaplan-meier --group sex", " --masks");
     assertThat(found.get("curves")).allMatch(curve -> curve.get("points").size() >= 4);
@@ -62,6 +64,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void lungAtItsEighteenSitesHasACoxModel() throws IOException {
     JsonNode found = lung("cox", "");
     assertThat(found.at("/terms/1/estimate").asDouble()).isCloseTo(-0.66125341, within(1e-6));
@@ -70,6 +73,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void theFourHeartHospitalsHaveAWholeTableOne() throws IOException {
     Files.createDirectory(directory.resolve("heart"));
     for (String site : List.of("cleveland", "hungarian", "switzerland", "va")) {
@@ -118,6 +122,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aSimulationNamesDoubtfulNumbersBadCellsAndTheSitesThatWouldRefuse() throws IOException {
     table(
         "site,grams,weeks",
@@ -138,6 +143,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aSimulationNamesAnImpossibleValueAFewDroppedRowsAndARepeatedId() throws IOException {
     table(
         "id,age,time,died",
@@ -158,6 +164,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void moreThanTenUnnamedSitesAreToldToNameTheirCommittee() throws IOException {
     table("years,died", 120, i -> i % 17 + "," + i % 2);
     assertThat(

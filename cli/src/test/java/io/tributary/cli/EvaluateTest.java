@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +52,7 @@ class EvaluateTest extends ExampleFederation {
 
   @ParameterizedTest
   @EnumSource(TinyTask.class)
+  @Tag("slow")
   void aModelOfTextsScoresAsOnItsSimulationsTestSetAlsoOutsideItsHome(TinyTask task)
       throws IOException {
     JsonNode run = sharedRun(task);
@@ -79,6 +81,7 @@ class EvaluateTest extends ExampleFederation {
 
   /** All conversations are equal, so the sites' validation loss is that of the test set. */
   @Test
+  @Tag("slow")
   void aChatModelsBaseIsRoundZeroAndItsAnswersAreShownBeforeAndAfter() throws IOException {
     Workspace here = new Workspace(directory);
     TinyTask.CHAT.write(here, "");
@@ -102,6 +105,7 @@ class EvaluateTest extends ExampleFederation {
         "",
         "{name: a, round: {cohort: 2}, analysis: {method: logistic, outcome: {name: disease, values: [healthy, ill]}, covariates: [age]}}"
       })
+  @Tag("slow")
   void theConfusionMatrixAndTheLossAreThoseOfPredictsAnswers(String analysis) throws IOException {
     copy("patients");
     if (!analysis.isEmpty()) {
@@ -129,6 +133,7 @@ class EvaluateTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void theBaseOfAContinuedJobIsTheModelThatItStartedFrom() throws IOException {
     copy("patients");
     change("job.yaml", "rounds: 15", "rounds: 1");
@@ -165,6 +170,7 @@ class EvaluateTest extends ExampleFederation {
         "recurrent: {cell: gru}",
         "stack: encoder, head: {kind: masked-lm}, heads: 1, feed-forward-width: 8, vocabulary-size: 260"
       })
+  @Tag("slow")
   void oneLongTextIsResampledByPassages(String model) throws IOException {
     Workspace here = new Workspace(directory);
     here.write("a.txt", Workspace.reviews("film", 40, "%s %s\n"));
@@ -241,6 +247,7 @@ class EvaluateTest extends ExampleFederation {
 
   @ParameterizedTest
   @EnumSource(names = {"CLASSES", "CHAT"})
+  @Tag("slow")
   void anExportScoresAsItsRunAndIsNotComparedWithItself(TinyTask task) throws IOException {
     JsonNode run = sharedRun(task);
     Workspace there = new Workspace(shared.resolve(task.name()));

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +89,7 @@ class FineTuningDataTest {
   }
 
   @Test
+  @Tag("slow")
   void theContextFollowsTheDataUnlessTheJobIsPrivate() throws IOException {
     conversations("long ".repeat(120) + ",ok,true\n");
     job("from: tiny", "");
@@ -104,6 +106,7 @@ class FineTuningDataTest {
   }
 
   @Test
+  @Tag("slow")
   void aSimulationThatBeganWithTheShortContextGoesOnWithIt() throws IOException {
     conversations("long ".repeat(120) + ",ok,true\n");
     job("from: tiny, context-length: 256", "");
@@ -130,6 +133,7 @@ class FineTuningDataTest {
   }
 
   @Test
+  @Tag("slow")
   void onlyWithItsRowTrainedDoesAModelLearnATokenThatHasATwin() throws IOException {
     conversations("");
     unlearnTheEndOfATurn();
@@ -145,6 +149,7 @@ class FineTuningDataTest {
   }
 
   @Test
+  @Tag("slow")
   void dpSgdTrainsTheRowsToo() throws IOException {
     conversations("");
     unlearnTheEndOfATurn();
@@ -182,6 +187,7 @@ class FineTuningDataTest {
   }
 
   @Test
+  @Tag("slow")
   void aSecondJobKeepsTheHeadInAnotherCaseAndOrderAndItsAdapterSaysWhichBaseItNeeds()
       throws IOException {
     work.writeReviews("sites/east.csv", "soup");

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +80,7 @@ class FineTuningDefaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void aSmallSitePassesOverItsDataOnceAndALargeOneTakesTheJobsSteps() throws IOException {
     JobSpec job = job("", CLASSES + ", local: {batch-size: 25}");
     assertThat(TunedDefaults.atSite(job, 1_000_000).steps()).isEqualTo(10);
@@ -124,6 +126,7 @@ class FineTuningDefaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void aRunUnderTheEarlierDefaultsGoesOnFromItsShortFileButNotFromAChangedOne() throws IOException {
     job("pooling: family", CLASSES + ", local: {steps: 10, batch-size: 16, learning-rate: 0.001}");
     String digest = simulated("run");
@@ -144,6 +147,7 @@ class FineTuningDefaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void aJobTakesThePoolingAndTheFrozenAOfTheWeightsThatItStartsFrom() throws IOException {
     here.write(
         "job.yaml",
@@ -161,6 +165,7 @@ class FineTuningDefaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void aRunKeepsWhatAnEarlierReleaseMadeOfItsCheckpoint() throws IOException {
     TinyChatModel.write(here.directory().resolve("chat"), TinyChatModel.TEMPLATE);
     Path file = here.write("chat.yaml", "{name: a, rounds: 1, model: {from: chat}}");
@@ -208,6 +213,7 @@ class FineTuningDefaultsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classification", "multi-label", "regression"})
+  @Tag("slow")
   void aDraftRemembersTheColumnOfItsLabels(String objective) throws IOException {
     for (String site : List.of("a", "b")) {
       here.write(

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
@@ -123,6 +124,7 @@ class FineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void sitesWithDifferentBackEndsTrainOneJobAndNameThemInTheirLogs() throws Exception {
     change("north.yaml", "training: \\{", "training: {backend: nd4j, ");
     Logger engines = (Logger) LoggerFactory.getLogger(PretrainedEngines.class);
@@ -166,6 +168,7 @@ class FineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void simulatingWithDpSgdPredictingAndGeneratingWorkOnNd4j() throws Exception {
     Path sites = Files.createDirectory(directory.resolve("sites"));
     for (String file : List.of("north.csv", "south.csv")) {
@@ -222,6 +225,7 @@ class FineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aCutOrDamagedBaseLacksOnlyItsMissingChunks() throws Exception {
     byte[] bytes = Files.readAllBytes(BaseFiles.locate(base));
     Files.write(
@@ -241,6 +245,7 @@ class FineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aSiteGetsOnlyTheBasesThatItsPolicyAccepts() throws Exception {
     change("north.yaml", "training:", "policy: {models: ['" + base.digest() + "']}\ntraining:");
     change("south.yaml", "training:", "policy: {models: [tiny]}\ntraining:");
@@ -255,6 +260,7 @@ class FineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aJobWithDpSgdAndSecureAggregationReplaysWithoutItsBase() throws Exception {
     run(0, "certs issue --dir ~pki --site west");
     Files.writeString(
@@ -277,6 +283,7 @@ class FineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aJobWithoutACohortTakesAllSitesAndKeepsThatNumberAfterARestart() throws Exception {
     Files.writeString(directory.resolve("job.yaml"), "{name: a, rounds: 1, model: {from: tiny}}");
     run(0, "certs issue --dir ~pki --site west");

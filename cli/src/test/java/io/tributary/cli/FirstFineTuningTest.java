@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Files and directories as people have them before their first job. */
@@ -28,6 +29,7 @@ class FirstFineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void alpacaListsAreSimulatedAsTheSameRowsInJsonLines() throws IOException {
     TinyAssistant.write("llama", directory);
     Files.writeString(

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -62,6 +63,7 @@ class GenerateCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void onePromptIsContinuedOnTheTerminal() {
     Ran ran = run("--prompt", "Tö be", "--max-bytes", "5");
     assertThat(ran.exitCode()).as(ran.err()).isZero();
@@ -80,6 +82,7 @@ class GenerateCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void anEncoderDecoderAnswersASinglePromptAsItDoesWithoutTheCache() throws IOException {
     publish(TransformerConfig.preset("t5-tiny"));
     assertThat(texts("--max-tokens", "8"))
@@ -88,6 +91,7 @@ class GenerateCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void everyOptionReachesTheDecoder() throws IOException {
     JsonNode drawn = texts("--temperature", "2", "--max-tokens", "30");
     assertThat(drawn.get(0).path("prompt").asText()).isEqualTo("To be");
@@ -116,6 +120,7 @@ class GenerateCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void withAndWithoutCacheTheTextIsTheSame() {
     // Beyond the context of 64, so that it starts afresh.
     Ran cached = run("--prompt", "To be", "--max-bytes", "90", "--show-cache");
@@ -172,6 +177,7 @@ class GenerateCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void badOptionsAreNamed() {
     refused(run(), "there is no prompt");
     refused(run("--prompt", "x", "--max-bytes", "0"), "max-bytes is 0");

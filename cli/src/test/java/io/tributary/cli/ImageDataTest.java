@@ -44,6 +44,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,6 +100,7 @@ class ImageDataTest {
   }
 
   @Test
+  @Tag("slow")
   void aNetworkFromScratchKeepsPatientsTogetherToo() throws IOException {
     DataSource source =
         Kinds.with(

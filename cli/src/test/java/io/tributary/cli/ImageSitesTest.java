@@ -7,11 +7,13 @@ import io.tributary.coordinator.job.JobSummary;
 import io.tributary.training.jobs.JobFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A pretrained model of images at real sites, over TLS. */
 @Timeout(120)
+@Tag("slow")
 class ImageSitesTest extends ExampleFederation {
   private JobSpec job(String name) {
     return JobFiles.fromYaml(

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import picocli.CommandLine;
 
 /** Against a real coordinator and a real site, over mutual TLS. */
 @Timeout(300)
+@Tag("slow")
 class JobCloneCommandTest {
   private static final String JOB =
       """

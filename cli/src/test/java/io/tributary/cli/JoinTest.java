@@ -41,6 +41,7 @@ import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -157,6 +158,7 @@ class JoinTest {
   }
 
   @Test
+  @Tag("slow")
   void aSiteJoinsTrainsIsRevokedAndComesBackWithAnotherKey() throws Exception {
     String join = invite("north");
     assertThat(run(1, join + " --dir ~north --data ~none.csv")).contains("is missing");
@@ -200,6 +202,7 @@ class JoinTest {
   }
 
   @Test
+  @Tag("slow")
   void twoFilesDoWhatALineDoesAndAnOldCertificateRenewsItself() throws Exception {
     run(0, "certs request --site north --dir ~north");
     run(3, "certs sign --request ~north/site.csr --dir ~pki --site south --out ~signed.pem");
@@ -262,6 +265,7 @@ class JoinTest {
   }
 
   @Test
+  @Tag("slow")
   void opensslAgreesWithTheDoctorAndResumesNoRevokedSession() throws Exception {
     String join = invite("north");
     String guest =

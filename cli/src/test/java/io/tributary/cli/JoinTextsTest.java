@@ -8,12 +8,14 @@ import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.simulation.LoopbackPort;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A site with texts in columns joins without naming them. */
 @Timeout(120)
+@Tag("slow")
 class JoinTextsTest {
   @Test
   void theColumnsOfPlainTextsAndTheThreadsAreWrittenDown(@TempDir Path directory) throws Exception {

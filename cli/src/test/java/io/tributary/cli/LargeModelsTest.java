@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -189,6 +190,7 @@ class LargeModelsTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aSiteDeclinesWhatItHasNoMemoryForAndFetchesNoBase() throws Exception {
     federate("messages");
     TransformerConfig tiny = new TransformerConfig(256, 16, 1, 2, 32, 64);

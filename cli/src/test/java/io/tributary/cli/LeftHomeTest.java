@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import picocli.CommandLine;
 
 /** A home that a coordinator has left, in order or not, still tells of its jobs. */
 @Timeout(300)
+@Tag("slow")
 class LeftHomeTest {
   static final JobSpec JOB =
       new JobSpec(

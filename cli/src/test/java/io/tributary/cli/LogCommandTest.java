@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -194,6 +195,7 @@ class LogCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void optionsThatDoNotFitAreRefused() throws IOException {
     refused(run("log", "verify", "--file", file), 2, "--ca is missing");
     refused(run("log", "verify", "x", "--file", file, "--ca", ca), 2, "(x) goes with --config");

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,6 +103,7 @@ class LogLedgerTest {
   }
 
   @Test
+  @Tag("slow")
   void everyRunIsVerifiedAndOneIsShown() throws IOException {
     JobRow first = trained.train(job("first"), 1, false);
     JobRow second = trained.train(job("second"), 2, false);
@@ -167,6 +169,7 @@ class LogLedgerTest {
   }
 
   @Test
+  @Tag("slow")
   void aChangedUpdateIsNamed() throws IOException {
     JobRow run = trained.train(job("job"), 2, true);
     Path kept = CoordinatorHome.job(home, run.name()).kept().resolve("1").resolve("north.part");

@@ -3,11 +3,13 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.coordinator.job.JobSummary;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A study lead's commands when a real site is away. */
 @Timeout(180)
+@Tag("slow")
 class LostSiteTest extends ExampleFederation {
   private static final String CONFIG = " --config ~coordinator.yaml";
 

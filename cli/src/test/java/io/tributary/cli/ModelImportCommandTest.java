@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -182,6 +183,7 @@ class ModelImportCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void anImportedModelGeneratesByItsOwnTokenizerAndNoOther() throws IOException {
     assertThat(run("model", "import", "--from", from, "--out", to).exitCode()).isZero();
     String[] generate = {"generate", "--model", to.toString(), "--prompt", "abab"};
@@ -197,6 +199,7 @@ class ModelImportCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aNamedModelAlwaysGetsABaseWhereFromMakesAFlatOne() {
     for (String options :
         List.of("--seed 1", "--head causal-lm", "--head classification --classes 3")) {

@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -38,6 +39,7 @@ class ModelMergeCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aModelWithoutAdaptersIsRefusedAndNothingIsWritten() throws IOException {
     model("plain", PLAIN, InitialWeights.create(PLAIN.layout(), 3));
     assertThat(run("plain", "merged")).isEqualTo(2);

@@ -18,11 +18,13 @@ import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The coordinator's machine is lost, and its sites join another root. */
 @Timeout(120)
+@Tag("slow")
 class NewRootTest extends ExampleFederation {
   private static final String NORTH = " --config ~north/client.yaml";
 

@@ -29,11 +29,13 @@ import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Who may do what on the pages, over HTTPS with the certificate verified. */
 @Timeout(120)
+@Tag("slow")
 class PageAccessTest extends ExampleFederation {
   /** All that others than an operator may ask. A route that is not listed must refuse them. */
   private static final String SHARED =

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +67,7 @@ class PrivateFineTuningTest {
   /** The loss is measured without noise, by a plain job on the same model. */
   @ParameterizedTest
   @MethodSource("allCombinations")
+  @Tag("slow")
   void itLearnsWithTheDefaultRateAndBatch(
       String data, String privacy, boolean frozen, @TempDir Path out) throws IOException {
     String task = data.equals("chat") ? "data: {}" : "data: {classes: [bad, good]}";

@@ -88,6 +88,7 @@ class PyTorchFineTuningTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void sitesWithoutPyTorchDeclineAQuantizedBaseBeforeTheyFetchIt() throws Exception {
     federate("messages");
     start("north", "south");

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Secrets are planted among a site's records, and the finished model is tested at that site. */
 @Timeout(300)
+@Tag("slow")
 class RecallTest extends ExampleFederation {
   private static final String CHAT = "{\"prompt\": \"%s\", \"completion\": \"%s\"}\n";
   private static final String PLAIN = "{\"text\": \"%s%s\"}\n";
@@ -172,7 +173,6 @@ class RecallTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void membershipInferenceRunsOnAPretrainedClassifier() throws IOException {
     TinyAssistant.write("llama", directory);
     String labelled = "{\"text\": \"%s%s\", \"label\": \"x\"}\n";

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class SeveralDatasetsTest extends ExampleFederation {
   @Test
+  @Tag("slow")
   void aStudyOnANamedDatasetIsCheckedApprovedTrainedAndUsed() throws Exception {
     federate("patients");
     change("job.yaml", "rounds: 15", "rounds: 2\ndataset: hearts");

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ class SimulateTextsTest {
   }
 
   @Test
+  @Tag("slow")
   void filesAndASiteColumnGiveTheSameModel() throws IOException {
     here.write(
         "all.csv",
@@ -108,6 +110,7 @@ class SimulateTextsTest {
   }
 
   @Test
+  @Tag("slow")
   void aSweepRunsAnewWhenATextMovesToAnotherLabel() throws IOException {
     for (int i = 10; i < 70; i++) {
       here.write("tree/%s/%d.txt".formatted(i < 40 ? "bad" : "good", i), "text " + i);
@@ -120,6 +123,7 @@ class SimulateTextsTest {
   }
 
   @Test
+  @Tag("slow")
   void aPlannedSweepKeepsItsColumns() throws IOException {
     here.write("all.csv", "body,stars\n" + reviews("meal", 60, "%s,%s"));
     String sweep =

@@ -9,6 +9,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +48,7 @@ class SiteCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void whatIsEjectedBesideARunningCoordinatorStaysSoWithoutOneAndTheOtherWayRound()
       throws Exception {
     Files.writeString(

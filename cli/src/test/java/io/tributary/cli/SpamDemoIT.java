@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The spam demo as a user starts it, on a few mails made here and the real weights. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class SpamDemoIT {
   private static final List<String> HAM =
       List.of(
@@ -74,7 +75,6 @@ class SpamDemoIT {
   }
 
   @Test
-  @Tag("slow")
   @Tag("release")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void learnsAcrossSitesThatSeeOneKindEach() throws Exception {
@@ -82,7 +82,6 @@ class SpamDemoIT {
   }
 
   @Test
-  @Tag("slow")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void findsItsEncoderByItself() throws Exception {
     learns();

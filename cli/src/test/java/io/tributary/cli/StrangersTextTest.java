@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -94,6 +95,7 @@ class StrangersTextTest {
   }
 
   @Test
+  @Tag("slow")
   void nothingElseDecidesWhatIsSeen() throws IOException {
     Pattern own = Pattern.compile("isISOControl|\\\\p\\{C|Character\\.FORMAT");
     try (Stream<Path> modules = Files.list(Path.of(".."))) {

@@ -6,6 +6,7 @@ import io.tributary.common.job.JobSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -73,6 +74,7 @@ class StudyJobsTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("slow")
   void aSimulationSelectsTheNamedSitesOrSaysThatItCannot() throws Exception {
     copy("patients");
     change("job.yaml", "rounds: 15", "rounds: 2");

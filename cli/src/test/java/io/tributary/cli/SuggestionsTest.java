@@ -3,6 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +32,7 @@ class SuggestionsTest {
     "version, --version",
     "job help, --help"
   })
+  @Tag("slow")
   void aMistypedWordGetsOneLineWithTheNearest(String typed, String meant) {
     assertThat(anywhere.run(2, typed)).hasLineCount(1).contains("did you mean `" + meant + "`");
   }

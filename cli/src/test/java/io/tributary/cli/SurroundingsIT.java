@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The launchers on machines that are set up unlike a developer's. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux's locales and tools")
 @Timeout(600)
+@Tag("slow")
 class SurroundingsIT {
   private static final String SITE =
       "{coordinator: {host: localhost, port: 1}, tls: {certificate: c, key: k, ca: a}, home: h, data: %s}";
@@ -59,7 +60,6 @@ class SurroundingsIT {
   }
 
   @Test
-  @Tag("slow")
   void everyNativeLibraryLoadsThoughTheTemporaryDirectoryIsNoexec() throws Exception {
     assumeTrue(
         sh("mkdir tmp; unshare -m mount -t tmpfs none tmp || echo no").isEmpty(),
@@ -128,7 +128,6 @@ class SurroundingsIT {
   }
 
   @Test
-  @Tag("slow")
   void underWindowsConventionsOutputKeepsItsLettersAndLogLinesEndCleanly() throws Exception {
     Files.writeString(directory.resolve("a.csv"), "łódź,y\n" + "1,a\n".repeat(30));
     Files.writeString(
@@ -144,7 +143,6 @@ class SurroundingsIT {
   }
 
   @ParameterizedTest
-  @Tag("slow")
   @CsvSource({
     "-Dos.name=Mac -Dos.arch=x86_64, there is none for Mac on x86_64",
     "-Dos.arch=s390x, there is no maths library for Linux on s390x"
@@ -189,7 +187,6 @@ class SurroundingsIT {
   }
 
   @Test
-  @Tag("slow")
   void scriptsKeepTheirLineEndsUnderWindowsSettingsOfGit() throws Exception {
     for (String name : List.of(".gitattributes", "tributary", "tributary.cmd")) {
       Files.copy(Path.of("..", name), directory.resolve(name));

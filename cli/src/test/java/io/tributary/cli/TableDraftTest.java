@@ -10,6 +10,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +86,7 @@ class TableDraftTest {
   }
 
   @Test
+  @Tag("slow")
   void thousandsOfColumnsAreDraftedTrainedAndAnsweredWithoutFormulas(@TempDir Path run)
       throws IOException {
     Random random = new Random(1);

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,7 @@ class TextTasksTest extends ExampleFederation {
    * the context.
    */
   @Test
+  @Tag("slow")
   void f1UnderSecureAggregationIsThatOfAllValidationSetsTogether() throws Exception {
     federate("messages");
     run(0, "certs issue --dir ~pki --site west");
@@ -149,6 +151,7 @@ class TextTasksTest extends ExampleFederation {
         "a.csv ! premise,hypothesis,label ! # p,h a,same ! # p,h b,other ! pairs: true ! accuracy ! other,other,",
         "a.csv ! sentence1,sentence2,score ! # p,h a,-300.5 ! # p,h b,500.5 ! {mean: 100, deviation: 400} ! r2 ! score,prediction,note"
       })
+  @Tag("slow")
   void aDraftedJobLearnsAndAlsoRunsWithDpSgd(
       String file,
       String header,

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -24,6 +25,7 @@ class VersionTest {
 
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
+  @Tag("slow")
   void aCloneAndItsArchiveKnowTheirCommitAndAPlainCopyDoesNot() throws Exception {
     assumeTrue(Files.exists(Path.of("../.git")), "needs git, and the script as it is in a clone");
     Files.createDirectories(tree.resolve(SCRIPT).getParent());

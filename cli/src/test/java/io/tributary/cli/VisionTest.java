@@ -19,6 +19,7 @@ import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +103,7 @@ class VisionTest {
   }
 
   @Test
+  @Tag("slow")
   void foldersBecomeADraftAndAModelThatIsComparedScoredAndAsked() throws IOException {
     threeSites();
     assertThat(here.run(0, "job new --from ~sites"))
@@ -129,6 +131,7 @@ class VisionTest {
     "vit,full,safetensors",
     "dinov2,full,safetensors"
   })
+  @Tag("slow")
   void anExportAnswersAsTheModelDoes(String family, String tuning, String format)
       throws IOException {
     enterSharedRun(family, tuning);
@@ -141,6 +144,7 @@ class VisionTest {
   }
 
   @Test
+  @Tag("slow")
   void tablesGiveSeveralLabelsOrANumber() throws IOException {
     for (int site = 0; site < 2; site++) {
       ImageSites.table(
@@ -181,6 +185,7 @@ class VisionTest {
   }
 
   @Test
+  @Tag("slow")
   void aRunGivesTheSameBitsWithOtherWorkersAndAugmentationChangesThem() throws IOException {
     threeSites();
     String simulate = "simulate --job ~job.yaml --data ~sites --out ";
@@ -200,6 +205,7 @@ class VisionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"head-only", "lora"})
+  @Tag("slow")
   void dpSgdWithSecureAggregationLearns(String tuning) throws IOException {
     threeSites();
     job(
@@ -269,6 +275,7 @@ class VisionTest {
   }
 
   @Test
+  @Tag("slow")
   void aFileWithoutAnEndingIsAnsweredByItsContent() throws IOException {
     enterSharedRun("dinov2", "lora");
     Files.copy(directory.resolve("all/bright/1.png"), directory.resolve("upload"));

@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,7 @@ class AnalysisRulesTest {
   }
 
   @Test
+  @Tag("slow")
   void missingValuesCollinearityAndAbsentLevelsAreNamed() throws IOException {
     Regression fit =
         (Regression)
@@ -76,6 +78,7 @@ class AnalysisRulesTest {
   }
 
   @Test
+  @Tag("slow")
   void aRefusalNamesTheRuleButOnlyTheSiteLearnsTheColumn() {
     SiteAnalysis<?> site = site(job(RARE), "a", 30);
     assertThat(site.refusal().orElseThrow()).contains("at least 30 rows").doesNotContain("marker");

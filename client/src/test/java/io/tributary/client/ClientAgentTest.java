@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -123,6 +124,7 @@ final class ClientAgentTest {
   }
 
   @Test
+  @Tag("slow")
   void comesBackToACoordinatorThatWasRestarted() throws Exception {
     TestFederation federation = new TestFederation(directory);
     int port;
@@ -184,6 +186,7 @@ final class ClientAgentTest {
   }
 
   @Test
+  @Tag("slow")
   void goesOnTryingWhenTheAnswerTurnsWrongLater() throws Exception {
     TestFederation ours = new TestFederation(directory.resolve("ours"));
     TestFederation theirs = new TestFederation(directory.resolve("theirs"));
@@ -229,6 +232,7 @@ final class ClientAgentTest {
   }
 
   @Test
+  @Tag("slow")
   void waitsLongerAndLongerWhenOffersComeToNothing() throws Exception {
     try (LogCapture log = new LogCapture(ClientCore.class.getName());
         SiteUnderTest site =
@@ -307,6 +311,7 @@ final class ClientAgentTest {
   }
 
   @Test
+  @Tag("slow")
   void keepsTheUpdateInTheOutboxWhenItStopsInAnUpload() throws Exception {
     SiteUnderTest site = new SiteUnderTest(directory, trainer);
     FakeCoordinator.Peer peer = site.coordinator().awaitSite();
@@ -320,6 +325,7 @@ final class ClientAgentTest {
   }
 
   @Test
+  @Tag("slow")
   void refusesAHomeThatAnotherAgentHolds() {
     try (SiteUnderTest site = new SiteUnderTest(directory, trainer)) {
       assertThatThrownBy(() -> ClientAgent.open(site.config(), SiteUnderTest.options(trainer)))
@@ -331,6 +337,7 @@ final class ClientAgentTest {
   }
 
   @Test
+  @Tag("slow")
   void keepsItsHomeFreeWhenTheDataIsUnusable() {
     TestFederation federation = new TestFederation(directory);
     SiteConfig config = federation.site("north", 1);

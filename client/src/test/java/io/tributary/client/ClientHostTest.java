@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -117,6 +118,7 @@ final class ClientHostTest {
   }
 
   @Test
+  @Tag("slow")
   void sitesTakeTurnsAtTrainingOnOneThread() throws Exception {
     TestFederation federation = new TestFederation(directory);
     CountDownLatch gate = new CountDownLatch(1);

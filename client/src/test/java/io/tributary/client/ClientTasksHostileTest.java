@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -82,6 +83,7 @@ final class ClientTasksHostileTest {
 
   /** Each size is allowed by itself, the matrices just fit, the biases do not. */
   @Test
+  @Tag("slow")
   void refusesAModelThatIsTooLargeOnlyAsAWhole() throws Exception {
     String json =
         jobText()
@@ -240,6 +242,7 @@ final class ClientTasksHostileTest {
   }
 
   @Test
+  @Tag("slow")
   void connectsAnewWhenNoModelChunkComes() throws Exception {
     FakeCoordinator.Peer peer = site.coordinator().awaitSite();
     peer.offer(id, job, model);
@@ -250,6 +253,7 @@ final class ClientTasksHostileTest {
   }
 
   @Test
+  @Tag("slow")
   void connectsAnewWhenAnUploadOfferIsNotAnswered() throws Exception {
     FakeCoordinator.Peer first = site.coordinator().awaitSite();
     first.give(id, job, model);
@@ -263,6 +267,7 @@ final class ClientTasksHostileTest {
   }
 
   @Test
+  @Tag("slow")
   void survivesAFloodOfOffers() throws Exception {
     FakeCoordinator.Peer peer = site.coordinator().awaitSite();
     for (int i = 1; i <= 200; i++) {

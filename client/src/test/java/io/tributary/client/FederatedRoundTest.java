@@ -44,6 +44,7 @@ final class FederatedRoundTest {
           UpdateRules.DEFAULT, new LocalTraining(null, 0.01, null, null, null, null, 4, null, 20));
 
   @Test
+  @Tag("slow")
   void lowersTheLossOfBothSites() throws Exception {
     assertOneRoundLowersTheLoss();
   }

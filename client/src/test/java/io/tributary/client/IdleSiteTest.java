@@ -14,10 +14,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A site that waits for its first task has not loaded ND4J, which takes hundreds of megabytes. */
+@Tag("slow")
 final class IdleSiteTest {
   @TempDir private Path directory;
 

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -124,6 +125,7 @@ final class NamedDatasetsTest extends AskedSite {
   }
 
   @Test
+  @Tag("slow")
   void oneBudgetCoversAllDatasetsWithoutTheirOwnAndRenamingFreesNothing() throws Exception {
     String budget = "privacy: {epsilon: 3, delta: 1.0e-5}";
     String site =
@@ -143,6 +145,7 @@ final class NamedDatasetsTest extends AskedSite {
   }
 
   @Test
+  @Tag("slow")
   void movingAFileUnderABudgetOfItsOwnFreesNothing() throws Exception {
     String budget = "privacy: {epsilon: 3, delta: 1.0e-5}";
     String moved = "data: apart.csv\ndatasets: {own: {path: %s, " + budget + "}}";
@@ -172,6 +175,7 @@ final class NamedDatasetsTest extends AskedSite {
   }
 
   @Test
+  @Tag("slow")
   void unrelatedColumnsOfYesAndNoAreNoCopies() throws Exception {
     for (Map.Entry<String, Integer> ones : Map.of("smoker", 40, "died", 45).entrySet()) {
       Files.writeString(
@@ -198,6 +202,7 @@ final class NamedDatasetsTest extends AskedSite {
   }
 
   @Test
+  @Tag("slow")
   void theCatalogueHasWhatMayBeListedAndFollowsTheFiles() throws Exception {
     start(
         """

@@ -50,6 +50,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -239,6 +240,7 @@ class PrivacyAccountTest {
   }
 
   @Test
+  @Tag("slow")
   void anyFlippedBitOrLostFileStopsTheStartAndNothingIsDeleted() throws IOException {
     judge(0);
     train(RUN, 1, 1);

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,6 +28,7 @@ final class SiteAnswersTest extends AskedSite {
   }
 
   @Test
+  @Tag("slow")
   void theStewardIsCalledOnlyForAJobThatCouldRunHere() throws Exception {
     Path file = directory.resolve("t.csv");
     Path mended = table("mended.csv", 100, 1);
@@ -127,6 +129,7 @@ final class SiteAnswersTest extends AskedSite {
   }
 
   @Test
+  @Tag("slow")
   void aHundredJobsMayWait() throws Exception {
     start("data: t.csv");
     for (int i = 0; i < 100; i++) {

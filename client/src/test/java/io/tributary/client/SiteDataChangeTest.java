@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A running site, with the real trainer, whose labelled table changes between rounds. */
 @Timeout(300)
 @ExtendWith(NoLeaks.class)
+@Tag("slow")
 final class SiteDataChangeTest {
   private static final JobSpec JOB =
       ConfigReader.readYamlText(

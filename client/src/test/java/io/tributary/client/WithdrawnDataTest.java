@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ final class WithdrawnDataTest extends AskedSite {
   }
 
   @Test
+  @Tag("slow")
   void aFileThatGoesAfterTheAnswerIsNoticedByTheFirstTask() throws Exception {
     Path file = table("t.csv", 100, 1);
     start("data: t.csv");

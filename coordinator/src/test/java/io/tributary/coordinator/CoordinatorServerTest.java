@@ -272,6 +272,7 @@ class CoordinatorServerTest {
   }
 
   @Test
+  @Tag("slow")
   void aRoundGoesOnAtOnceWithoutASiteThatIsEjected() throws Exception {
     CoordinatorServer server = start(job(1, 2, 1, 600_000));
     ByteBuffer update = delta(updateValues(), 0.5f);

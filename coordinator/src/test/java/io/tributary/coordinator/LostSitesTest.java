@@ -42,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -208,6 +209,7 @@ class LostSitesTest {
   }
 
   @Test
+  @Tag("slow")
   void moreThanEightWaitingJobsDoNotHoldTheQueue() {
     serve("north", "south");
     Site north = connect("north");

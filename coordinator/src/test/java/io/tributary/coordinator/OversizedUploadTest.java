@@ -15,10 +15,12 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sites that send more than they declared, over real TLS. */
+@Tag("slow")
 class OversizedUploadTest {
   @TempDir Path directory;
   private TlsFederation federation;

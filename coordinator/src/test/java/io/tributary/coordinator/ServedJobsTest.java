@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Jobs over restarts, in a queue, paused and side by side: the whole coordinator in this process
  * with real TLS, disk and ledger.
  */
+@Tag("slow")
 class ServedJobsTest {
   @TempDir Path directory;
   private TlsFederation federation;

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -70,6 +71,7 @@ class BenchAllCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aRowHasMedianSpreadAndPeerAndOnlyAReportIsWritten() {
     assertThat(all(0, ""))
         .contains("| fast | 2 x | 1 to 4.5 (3) | P: 20 | a |")
@@ -86,6 +88,7 @@ class BenchAllCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aRowThatFailsLosesItsFigureAndSaysWhy() throws IOException {
     String[][] failures = {
       {"cat b.json; echo no peer >&2; exit 3", "exit code 3: no peer"},

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -35,6 +36,7 @@ class BenchFoldCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aRuleThatDoesNotApplyToTheNumberOfUpdatesIsWrongUsage() {
     assertThat(errors(2, "bench", "fold", "--sites", "2", "--rules", "krum"))
         .contains("the number of updates is 2 but the rule krum needs 3")

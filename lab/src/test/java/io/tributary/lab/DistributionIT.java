@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What users install: neither this module nor the maths library where it does not belong. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
+@Tag("slow")
 class DistributionIT {
   private static final Path DISTRIBUTION = Path.of(System.getProperty("tributary.dist"));
 
@@ -71,7 +72,6 @@ class DistributionIT {
   }
 
   @Test
-  @Tag("slow")
   @Timeout(1200)
   void bothArchivesTrainOnASecondMachineBehindAProxy(@TempDir Path out) throws Exception {
     org.junit.jupiter.api.Assumptions.assumeTrue(

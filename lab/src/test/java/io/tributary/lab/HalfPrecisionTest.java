@@ -23,12 +23,14 @@ import io.tributary.coordinator.job.JobSummary;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A job whose updates are halves, from a deployed client to the model, over mutual TLS. */
 @Timeout(120)
+@Tag("slow")
 class HalfPrecisionTest {
   private static final String JOB =
       """

@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -277,6 +278,7 @@ class ReleasesTest {
   }
 
   @Test
+  @Tag("slow")
   void benchAttackShowsThatALiarBreaksTheMeanButNotTheMedian() throws Exception {
     unpack(Release.all().get(0));
     Path csv = Files.createFile(directory.resolve("attack.csv"));

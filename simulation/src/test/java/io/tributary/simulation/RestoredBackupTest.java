@@ -28,12 +28,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real coordinator and a real site, whose homes are copied and put back. */
 @Timeout(120)
+@Tag("slow")
 class RestoredBackupTest {
   private static final String PRIVATE = "privacy: {protect: record, epsilon: 3, delta: 1.0e-5}";
   private static final Clock CLOCK = Clock.systemUTC();

@@ -8,8 +8,10 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.recurrent.RecurrentEngine;
 import io.tributary.training.samediff.SameDiffEngine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ModelEnginesTest {
   @Test
   void eachKindOfModelHasItsEngine() {

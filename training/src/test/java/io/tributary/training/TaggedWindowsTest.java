@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +26,7 @@ class TaggedWindowsTest {
 
   /** Each word begins with the digit of the tag that is answered for it. */
   @Property(seed = "2", tries = 200)
+  @Tag("slow")
   void windowsOfAnyLengthCountAsTheWholeText(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 40) int context) {
     Random random = new Random(seed);

@@ -23,6 +23,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +46,7 @@ class TrainingEngineTest {
    */
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.7, 40})
+  @Tag("slow")
   void twoStepsAgreeWithTheOracle(double mu) {
     // A large epsilon: with a tiny one, AdamW turns rounding noise of a zero gradient into steps.
     engine.moments = new ParameterUpdate.Moments(0.9, 0.99, 1e-2);
@@ -94,6 +96,7 @@ class TrainingEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void aLargerProximalMuKeepsTheModelNearerToTheOneItStartedFrom() {
     float[] base = TinyModel.weights(CONFIG, 1);
     double before = Double.POSITIVE_INFINITY;
@@ -112,6 +115,7 @@ class TrainingEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void sameSeedGivesTheSameBitsAndTrainingLearns() {
     LocalTraining local = new LocalTraining(null, 0.01, null, null, null, null, 4, 5, null);
     float[] base = TinyModel.weights(CONFIG, 1);
@@ -147,6 +151,7 @@ class TrainingEngineTest {
 
   /** Whoever judges one example does not compute sixteen, and many sites need few engines. */
   @Test
+  @Tag("slow")
   void evaluationComputesLittleMoreThanItsExamples() {
     Map<Integer, Integer> computed = new TreeMap<>(); // sequences, by examples
     List<Integer> opened = new ArrayList<>();

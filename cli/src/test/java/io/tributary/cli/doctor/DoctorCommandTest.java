@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -112,6 +113,7 @@ class DoctorCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aSelfTestNamesAllThatFailed() {
     Ran ran =
         run(new OnCards(new TrialResult(true, "agrees")), DoctorCommandTest::report, "--self-test");

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,6 +64,7 @@ class PageWorkerTest {
   }
 
   @Test
+  @Tag("slow")
   void everyTextIsClassifiedAsOneText() throws IOException {
     String models = tuned("data: {classes: [calm, urgent]}");
     for (String text :

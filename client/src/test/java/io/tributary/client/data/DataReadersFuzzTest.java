@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tables of chance, written by the simplest writer there is: read back as they were, and, after a
  * few bytes are changed, always with an answer and within bounds.
  */
+@Tag("slow")
 final class DataReadersFuzzTest {
   private static final int MAX_PROBLEMS = 5;
   private static final DataLimits LIMITS = Readings.small(200, 500, MAX_PROBLEMS);

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -176,6 +177,7 @@ class FileFormsTest {
   }
 
   @Test
+  @Tag("slow")
   void gzipThatExplodesOrIsCutOffIsRefused() throws IOException {
     Path file = directory.resolve("t.csv.gz");
     byte[] lines = "\n".repeat(1 << 20).getBytes(StandardCharsets.UTF_8);

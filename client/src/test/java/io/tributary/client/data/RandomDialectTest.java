@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVPrinter;
 import org.apache.commons.csv.QuoteMode;
@@ -35,6 +36,7 @@ class RandomDialectTest {
   }
 
   @Property(tries = 300, seed = "1")
+  @Tag("slow")
   void aTableAndItsTextsAreReadBackWithoutAnyKey(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     char delimiter = any(random, ',', ';', '\t', '|');

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ class SiteStatisticsTest {
   }
 
   @Test
+  @Tag("slow")
   void noCountAndNoDifferenceOfCountsIsSmall() throws IOException {
     CounterRandom random = new CounterRandom(1, 0);
     long shown = 0;

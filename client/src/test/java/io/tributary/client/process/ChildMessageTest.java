@@ -7,6 +7,7 @@ import io.tributary.common.random.CounterRandom;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,6 +81,7 @@ class ChildMessageTest {
 
   /** Whatever bytes come, there is a message or a broken protocol, and nothing else. */
   @Test
+  @Tag("slow")
   void endsInAMessageOrARefusalForAnyMutation() {
     CounterRandom random = new CounterRandom(11, "child messages");
     int read = 0;

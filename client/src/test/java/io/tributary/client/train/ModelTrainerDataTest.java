@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -87,6 +88,7 @@ final class ModelTrainerDataTest {
   }
 
   @Test
+  @Tag("slow")
   void aTaskIsWorkedWithTheDataItWasPlannedWith() throws Exception {
     JobSpec job = job("[ham, spam]");
     long planned = trainer.plan(job).exampleCount();

@@ -22,6 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -220,6 +221,7 @@ final class ModelTrainerTest {
   }
 
   @Test
+  @Tag("slow")
   void refusesMoreStepsThanCanBeCounted() {
     LocalTraining endless = new LocalTraining(null, 0.01, null, null, null, null, 1, 10_000, null);
     byte[] long1 = new byte[40_000_000];

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class NetworkTrainerTest {
   }
 
   @Test
+  @Tag("slow")
   void plansWhatItThenDoesAndImprovesByIt() {
     JobSpec job = IrisJobs.job();
     Layout layout = job.model().config().layout();
@@ -69,6 +71,7 @@ class NetworkTrainerTest {
   }
 
   @Test
+  @Tag("slow")
   void leavesATaskThatIsCancelled() {
     JobSpec job = IrisJobs.job();
     float[] weights = InitialWeights.create(job.model().config().layout(), 1);

@@ -39,6 +39,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -235,6 +236,7 @@ class PrivateRecordsTest {
   }
 
   @Test
+  @Tag("slow")
   void aTaskAddsTheStatedNoiseAnewAndOutlivesARecordThatThrows() throws IOException {
     JobSpec stated = job(TABLE + "{preset: mlp, width: 2000}");
     JobSpec job =

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -107,6 +108,7 @@ class AggregatorContractTest {
 
   @ParameterizedTest
   @MethodSource("rules")
+  @Tag("slow")
   void holdsABoundedPartOfTheUpdatesHoweverManyTheyAre(Aggregator rule) {
     int values = 40_000;
     int updates = 256; // 41 MB

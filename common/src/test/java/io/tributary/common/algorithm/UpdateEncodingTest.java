@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.DoubleRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -105,6 +106,7 @@ class UpdateEncodingTest {
 
   /** The bounds of the job hold for what is sent, not only for what was trained. */
   @Property(tries = 200)
+  @Tag("slow")
   void roundingLeavesNoBound(
       @ForAll long seed,
       @ForAll @DoubleRange(min = 0.01, max = 60_000) double maxAbs,

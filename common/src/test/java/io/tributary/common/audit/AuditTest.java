@@ -16,6 +16,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ class AuditTest {
   }
 
   @Test
+  @Tag("slow")
   void everyChangedByteIsFoundAlsoAfterMoreWasWritten() throws IOException {
     audit().note("a\n\"ä", "did", "bytes", 1);
     audit().note("b", "did");
@@ -62,6 +64,7 @@ class AuditTest {
   }
 
   @Test
+  @Tag("slow")
   void writersShareOneChainOverSeveralFiles() throws IOException {
     List<Audit> writers = List.of(audit(), audit());
     String text = "ä".repeat(OneLine.MAX_CHARACTERS);

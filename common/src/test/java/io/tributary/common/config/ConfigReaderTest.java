@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ class ConfigReaderTest {
   }
 
   @Test
+  @org.junit.jupiter.api.Tag("slow")
   void aDeviceThatNeverEndsIsNotRead() {
     Path endless = Path.of("/dev/zero");
     assumeThat(endless).exists();
@@ -196,6 +198,7 @@ class ConfigReaderTest {
   }
 
   @Property(tries = 300)
+  @Tag("slow")
   void noTextMakesTheYamlReaderThrowAnythingElse(@ForAll String text) throws IOException {
     Path file = Files.createTempFile("config", ".yaml");
     try {

@@ -7,6 +7,7 @@ import java.nio.file.FileSystemException;
 import java.util.regex.Pattern;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OneLineTest {
@@ -20,6 +21,7 @@ class OneLineTest {
   }
 
   @Test
+  @Tag("slow")
   void noCharacterThatIsNotSeenPassesAndEveryOtherDoes() {
     for (int c = 0; c <= Character.MAX_CODE_POINT; c++) {
       String character = Character.toString(c);

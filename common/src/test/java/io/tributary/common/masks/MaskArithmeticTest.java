@@ -30,6 +30,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The digests are those of the design's reference model, which shares no code with ours. */
@@ -224,6 +225,7 @@ class MaskArithmeticTest {
   }
 
   @Property(tries = 16)
+  @Tag("slow")
   void sumsAreExactWhoeverIsAwayOrLies(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     int members = random.nextInt(3, 11);

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class InitialWeightsTest {
@@ -49,6 +50,7 @@ class InitialWeightsTest {
   }
 
   @Test
+  @Tag("slow")
   void pytorchsLayersBeginEvenlyWithinOneOverTheRootOfTheirInputs() {
     Layout layout =
         JobSpec.fromJson(
@@ -79,6 +81,7 @@ class InitialWeightsTest {
   }
 
   @Test
+  @Tag("slow")
   void piecesOfAnySizeGiveTheSameBits() {
     float[] whole = InitialWeights.create(LAYOUT, 42);
     InitialWeights pieces = new InitialWeights(LAYOUT, 42);

@@ -15,6 +15,7 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -132,6 +133,7 @@ class ModelDirectoryTest {
 
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
+  @Tag("slow")
   void aDeviceInPlaceOfTheDescriptionIsNotRead() throws IOException {
     assumeThat(Path.of("/dev/zero")).exists();
     Files.createSymbolicLink(

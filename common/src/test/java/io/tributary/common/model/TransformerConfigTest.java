@@ -9,6 +9,7 @@ import java.util.List;
 import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +61,7 @@ class TransformerConfigTest {
   }
 
   @Property(tries = 300)
+  @Tag("slow")
   void whateverIsAcceptedHasALayout(
       @ForAll @IntRange(min = 2, max = TransformerConfig.MAX_SIZE) int vocabularySize,
       @ForAll @IntRange(min = 1, max = 4096) int headWidth,

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,6 +125,7 @@ class DownloadsTest {
   }
 
   @Test
+  @Tag("slow")
   void aRevocationCutsADownloadOffSoThatItDoesNotLookWhole() throws Exception {
     content =
         out -> {

@@ -19,6 +19,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CertifiedVerifierTest {
@@ -44,6 +45,7 @@ class CertifiedVerifierTest {
   }
 
   @Test
+  @Tag("slow")
   void anyTurnedBitIsFoundAndNeverCalledAnotherFederations() {
     for (int position = 0; position < Statements.size(RECEIPT); position++) {
       for (int bit = 0; bit < 8; bit++) {

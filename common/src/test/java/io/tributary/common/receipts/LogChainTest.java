@@ -12,6 +12,7 @@ import java.util.Optional;
 import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +56,7 @@ class LogChainTest {
   }
 
   @Property
+  @Tag("slow")
   void anyTurnedBitIsFound(
       @ForAll @IntRange(min = 0, max = ROUNDS) int index,
       @ForAll @IntRange(min = 0, max = 99_999) int position,

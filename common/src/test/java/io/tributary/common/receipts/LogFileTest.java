@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import net.jqwik.api.lifecycle.AfterContainer;
@@ -65,6 +66,7 @@ class LogFileTest {
 
   /** Whatever byte of a file is changed: it reads as no log, or the chain breaks. */
   @Property
+  @Tag("slow")
   void anyChangedByteIsFound(
       @ForAll @IntRange(min = 0, max = 99_999) int position,
       @ForAll @IntRange(min = 1, max = 255) int change)

@@ -23,6 +23,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class StatementBodiesTest {
@@ -148,6 +149,7 @@ class StatementBodiesTest {
   }
 
   @Test
+  @Tag("slow")
   void theLargestEntryFitsItsBound() {
     String reason = "x".repeat(LogEntry.Dropped.MAX_REASON_CHARACTERS);
     LogEntry largest = entry(Integer.MAX_VALUE, 1, LogEntry.MAX_SITES - 1, reason);

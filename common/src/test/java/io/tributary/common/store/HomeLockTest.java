@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.InstanceOfAssertFactories;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -50,6 +51,7 @@ class HomeLockTest {
   }
 
   @Test
+  @Tag("slow")
   void refusesAHomeThatOtherCodeInThisProcessHolds() throws IOException {
     try (FileChannel channel =
             FileChannel.open(
@@ -66,6 +68,7 @@ class HomeLockTest {
   }
 
   @Test
+  @Tag("slow")
   void refusesASecondProcessAndNamesTheFirst() throws IOException {
     try (HomeLock lock = HomeLock.acquire(directory)) {
       assertThatThrownBy(() -> HomeLock.acquire(lock.home())); // must not loosen the lock

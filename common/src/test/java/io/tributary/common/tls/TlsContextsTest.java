@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -177,6 +178,7 @@ class TlsContextsTest {
 
   @ParameterizedTest
   @MethodSource("providers")
+  @Tag("slow")
   void refusesASiteWithoutOurApplicationProtocol(TlsProvider server, TlsProvider client)
       throws Exception {
     for (String protocol : new String[] {null, "h2", "tributary/2"}) {

@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,7 @@ class ChunkSpoolTest {
   }
 
   @Property(tries = 100)
+  @Tag("slow")
   void restoresTheContentFromAnyOrderWithDuplicatesAndRestarts(
       @ForAll @IntRange(min = 1, max = 700) int least,
       @ForAll @IntRange(min = 8, max = 90) int chunkBytes,

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
@@ -126,6 +127,7 @@ class FrameCodecTest {
   }
 
   @Property(tries = 200)
+  @Tag("slow")
   void everyFrameArrivesWholeHoweverTheStreamIsCut(
       @ForAll @IntRange(max = 12) int count, @ForAll long seed) throws IOException {
     Random random = new Random(seed);
@@ -152,6 +154,7 @@ class FrameCodecTest {
   }
 
   @Property(tries = 1000)
+  @Tag("slow")
   void anyBytesEndInFramesOrOneViolation(
       @ForAll byte[] bytes, @ForAll boolean admitted, @ForAll long seed) {
     if (admitted) {
@@ -161,6 +164,7 @@ class FrameCodecTest {
   }
 
   @Property(tries = 1000)
+  @Tag("slow")
   void flippedBitsEndInFramesOrOneViolation(
       @ForAll @IntRange(min = 1, max = 6) int flips, @ForAll long seed) throws IOException {
     Random random = new Random(seed);
@@ -182,6 +186,7 @@ class FrameCodecTest {
 
   /** Well-formed prefix, arbitrary payload: reaches the Protobuf and chunk header parsers. */
   @Property(tries = 1000)
+  @Tag("slow")
   void anyPayloadBehindAGoodPrefixEndsInAFrameOrAViolation(
       @ForAll byte[] payload, @ForAll boolean isChunk, @ForAll long seed) {
     ByteBuffer frame = ByteBuffer.allocate(Frame.PREFIX_BYTES + payload.length);

@@ -34,6 +34,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -189,6 +190,7 @@ class WireServerTest {
   }
 
   @Test
+  @Tag("slow")
   void badPeersAreThrownOutAndAGoodOneNoticesNothing() throws Exception {
     int chunkBytes = 64 << 10;
     int count = 256;
@@ -243,6 +245,7 @@ class WireServerTest {
   }
 
   @Test
+  @Tag("slow")
   void aFloodOfHalfOpenConnectionsIsOneLine() throws Exception {
     server.close();
     server =

@@ -11,6 +11,7 @@ import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.RefusalCode;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How a connection opens, lives, falls silent and ends. */
@@ -320,6 +321,7 @@ class WireSessionTest extends SessionOnTestClock {
   }
 
   @Test
+  @Tag("slow")
   void aFloodOfMessagesIsReadSlowly() {
     open();
     for (int i = 0; i < 5_500; i++) {

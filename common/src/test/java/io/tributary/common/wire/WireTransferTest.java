@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -167,6 +168,7 @@ class WireTransferTest {
   }
 
   @Test
+  @Tag("slow")
   void resumesAfterACutWithOnlyTheLackingChunks() throws Exception {
     byte[] update = content(100);
     Manifest manifest = Manifest.of(ByteBuffer.wrap(update), CHUNK_BYTES);
@@ -209,6 +211,7 @@ class WireTransferTest {
   }
 
   @Test
+  @Tag("slow")
   void aSlowReaderHoldsTheSenderBackWithinBoundedMemory() throws Exception {
     Manifest manifest = Manifest.of(ByteBuffer.allocate(CHUNK_BYTES * 400), CHUNK_BYTES);
     AtomicLong readBytes = new AtomicLong();
@@ -274,6 +277,7 @@ class WireTransferTest {
   }
 
   @Test
+  @Tag("slow")
   void aRefusalReachesAPeerThatIsInTheMiddleOfSending() throws Exception {
     atServer = new RecordingListener();
     RecordingListener site = new RecordingListener();
@@ -299,6 +303,7 @@ class WireTransferTest {
   }
 
   @Test
+  @Tag("slow")
   void theLastMessageBeforeAQuietCloseArrives() throws Exception {
     RecordingListener site = new RecordingListener();
     connect(site);

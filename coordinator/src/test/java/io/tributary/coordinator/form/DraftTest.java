@@ -14,6 +14,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,6 +69,7 @@ class DraftTest {
   }
 
   @Test
+  @org.junit.jupiter.api.Tag("slow")
   void everyChoiceOfEveryTemplateMakesAJob() {
     for (Template template : Template.all(2)) {
       for (Field field : template.fields()) {
@@ -161,6 +163,7 @@ survival   | analysis.time           | ''            | missing
   }
 
   @Property(seed = "62", tries = 150)
+  @Tag("slow")
   void whatIsTypedArrivesAsThatText(@ForAll("awkward") String text) {
     AnalysisRules read =
         JobSpec.fromYaml(

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.io.TempDir;
@@ -196,6 +197,7 @@ class CrashTest {
         "ROUND_RECORDED",
         "JOB_ENDED"
       })
+  @org.junit.jupiter.api.Tag("slow")
   void dyingAtAnyMomentChangesNothing(CrashMoment moment) {
     dyingAt(moment, ServerRules.DEFAULT);
   }
@@ -211,6 +213,7 @@ class CrashTest {
         "HEAD_DESCRIBED",
         "ROUND_RECORDED"
       })
+  @org.junit.jupiter.api.Tag("slow")
   void dyingAtAnyMomentOfAFoldLeavesTheOptimizersStateAsItWouldHaveBeen(CrashMoment moment) {
     dyingAt(moment, ADAM);
   }
@@ -219,6 +222,7 @@ class CrashTest {
   @EnumSource(
       value = CrashMoment.class,
       names = {"ROUND_PUBLISHED", "ROUND_RECORDED"})
+  @org.junit.jupiter.api.Tag("slow")
   void aRoundThatIsNotEvaluatedStaysSoAfterADeath(CrashMoment moment) {
     for (int time = 1; time <= ROUNDS; time++) {
       Play play =
@@ -249,6 +253,7 @@ class CrashTest {
   }
 
   @Property(tries = 30)
+  @Tag("slow")
   void dyingAnywhereAndOftenChangesNothing(
       @ForAll @Size(min = 1, max = 12) Set<@IntRange(min = 1, max = STEPS) Integer> steps,
       @ForAll boolean stateful) {
@@ -266,6 +271,7 @@ class CrashTest {
   }
 
   @Property(tries = 20)
+  @Tag("slow")
   void withMoreSitesThanTheCohortAReceiptStillMeansInclusion(
       @ForAll @Size(min = 1, max = 8) Set<@IntRange(min = 1, max = STEPS) Integer> steps) {
     Path root = temporary();
@@ -302,6 +308,7 @@ class CrashTest {
   }
 
   @Property(tries = 15)
+  @Tag("slow")
   void aSiteThatSendsEverythingTwiceToADyingCoordinatorIsCountedOnce(
       @ForAll @Size(min = 1, max = 4) Set<@IntRange(min = 1, max = STEPS) Integer> steps) {
     Path root = temporary();

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -308,6 +309,7 @@ class RestartTest {
   }
 
   @Test
+  @Tag("slow")
   void aRequestForTheLogIsAnsweredInBoundsAndOnlyForThisRun() {
     World world = new World(home, World.job(70, World.rules(1, 1, 1)));
     ScriptedSite early = new ScriptedSite(world, "early", 0.01f, 10);

@@ -11,6 +11,7 @@ import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.TaskOutcome;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Sites that are connected and do nothing, beside three that work, with the waits of a real job.
  */
+@Tag("slow")
 class StalledSiteTest {
   private static final int ROUNDS = 8;
   private static final double UNDISTURBED_SECONDS =

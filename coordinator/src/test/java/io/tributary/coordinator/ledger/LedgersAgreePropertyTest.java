@@ -25,12 +25,14 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
 /**
  * The SQLite ledger against the one in memory: whatever is asked of both, allowed or not, they
  * answer the same.
  */
+@Tag("slow")
 class LedgersAgreePropertyTest {
   private static final List<String> RUNS = List.of("words.0a1b2c3d", "other.0a1b2c3d");
   private static final List<SiteName> SITES = List.of(NORTH, SOUTH, WEST);

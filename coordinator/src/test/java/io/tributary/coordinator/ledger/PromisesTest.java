@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ class PromisesTest {
   }
 
   @Test
+  @Tag("slow")
   void aTornOrDamagedPlaceLeavesTheOther() throws IOException {
     Promise second = FIRST.withUpdate();
     try (Promises promises = Promises.open(file(), FIRST)) {
@@ -73,6 +75,7 @@ class PromisesTest {
 
   /** As a kill leaves them: SQLite would take the older ledger for the newest. */
   @Test
+  @Tag("slow")
   void anOlderLedgerIsRefusedAndANewerOneIsNot() throws IOException {
     List<byte[]> ledgers = new ArrayList<>();
     List<byte[]> promises = new ArrayList<>();

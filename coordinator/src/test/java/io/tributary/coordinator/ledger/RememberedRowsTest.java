@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -194,6 +195,7 @@ class RememberedRowsTest {
   }
 
   @Test
+  @Tag("slow")
   void moreRunsAndRoundsThanAreRememberedAreReadAgain() {
     try (Ledger ledger = open()) {
       List<String> runs = new ArrayList<>();

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -87,6 +88,7 @@ class WriteAheadLogTest {
   }
 
   @Test
+  @Tag("slow")
   void aFlippedBitBeforeALaterTransactionIsAlwaysDamage() throws IOException {
     Random random = new Random(14);
     for (int i = 0; i < FLIPS; i++) {
@@ -106,6 +108,7 @@ class WriteAheadLogTest {
 
   /** Any pages of it, its first and its commit among them, may be lost or old. */
   @Test
+  @Tag("slow")
   void aTornLastTransactionIsNoDamage() throws IOException {
     Random random = new Random(14);
     for (int i = 0; i < FLIPS; i++) {

@@ -23,6 +23,7 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
 /** The promises of the round machine, over random plans and random event sequences. */
@@ -165,6 +166,7 @@ class RoundMachinePropertyTest {
   }
 
   @Property
+  @Tag("slow")
   void everyStateEndsWhenNothingButTimePasses(
       @ForAll("plans") RoundPlan plan, @ForAll("draws") List<Draw> draws) {
     Rounds.Play play = play(plan, 3, draws);
@@ -198,6 +200,7 @@ class RoundMachinePropertyTest {
   }
 
   @Property
+  @Tag("slow")
   void anAcceptedUpdateIsNeverAnsweredOtherwise(
       @ForAll("plans") RoundPlan plan, @ForAll("draws") List<Draw> draws) {
     Rounds.Play play = play(plan, SITES, draws);
@@ -216,6 +219,7 @@ class RoundMachinePropertyTest {
   }
 
   @Property
+  @Tag("slow")
   void effectsAreAFunctionOfTheEvents(
       @ForAll("plans") RoundPlan plan, @ForAll("draws") List<Draw> draws) {
     Rounds.Play first = play(plan, 4, draws);

@@ -28,12 +28,14 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
 /**
  * A round whose coordinator dies again and again, between any two effects, and goes on each time
  * from nothing but what its persisted effects wrote.
  */
+@Tag("slow")
 class RoundResumePropertyTest {
   private static final int SITES = 6;
   private static final int NEVER = -1;

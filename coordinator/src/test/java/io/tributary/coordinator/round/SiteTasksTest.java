@@ -13,6 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SiteTasksTest {
@@ -59,6 +60,7 @@ class SiteTasksTest {
   }
 
   @Property(tries = 200)
+  @Tag("slow")
   void isATreeMapThatCountsAlongAndNeverChanges(@ForAll long seed) {
     Random random = new Random(seed);
     SiteTasks tasks = SiteTasks.EMPTY;

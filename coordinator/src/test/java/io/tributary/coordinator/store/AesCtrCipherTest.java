@@ -11,6 +11,7 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
@@ -22,6 +23,7 @@ class AesCtrCipherTest {
   }
 
   @Property(tries = 200)
+  @Tag("slow")
   void anyPieceIsWhatTheWholeStreamHasThere(
       @ForAll long seed,
       @ForAll @IntRange(min = 0, max = 900) int from,

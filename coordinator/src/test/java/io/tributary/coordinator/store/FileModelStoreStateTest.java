@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -155,6 +156,7 @@ class FileModelStoreStateTest {
   }
 
   @Test
+  @Tag("slow")
   void aKillAtAnyMomentOfPublishingGivesTheSameStateOnce() throws Exception {
     FileModelStore whole = store();
     round(whole, 2, round(whole, 1, whole.initialise().join()));

@@ -17,6 +17,7 @@ import java.util.Queue;
 import java.util.Random;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,6 +71,7 @@ class SpoolWritingTest {
   }
 
   @Test
+  @Tag("slow")
   void theDiskIsAskedForAnAttemptsDirectoryOnceAndAgainWhenItWasErased() throws IOException {
     JobDirectory job = new JobDirectory(home.resolve("job"));
     job.create();

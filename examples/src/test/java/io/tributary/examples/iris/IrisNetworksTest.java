@@ -7,12 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class IrisNetworksTest {
   private static final Path IRIS = Path.of("iris");
 
   @Test
+  @Tag("slow")
   void theDescriptionThatComesAlongIsTheOneThatTheCodeWrites() throws IOException {
     assertThat(Files.readAllBytes(IRIS.resolve("iris.json")))
         .isEqualTo(IrisNetworks.multiLayerNetwork());
@@ -27,6 +29,7 @@ class IrisNetworksTest {
   }
 
   @Test
+  @Tag("slow")
   void describesTheSameNetworkThreeTimesAndAlwaysWithTheSameBytes() {
     assertThat(IrisNetworks.computationGraph()).isEqualTo(IrisNetworks.computationGraph());
     assertThat(IrisNetworks.sameDiff()).isEqualTo(IrisNetworks.sameDiff());

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,6 +17,7 @@ class TwoSitesTest {
   @TempDir Path home;
 
   @Test
+  @Tag("slow")
   void twoSitesThatSawAnEndEachFindTheLine() {
     float[] line = TwoSites.train(home);
     assertThat(line[0]).isCloseTo(2, within(0.02f));

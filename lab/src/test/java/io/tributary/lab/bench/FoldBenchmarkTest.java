@@ -8,6 +8,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Krum;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ class FoldBenchmarkTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("slow")
   void timesEveryRuleAndLeavesNothingBehind() throws IOException {
     for (String rule : AggregationRules.names()) {
       FoldBenchmark.RuleRate rate =

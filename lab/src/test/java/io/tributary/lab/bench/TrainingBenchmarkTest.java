@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.common.model.TransformerConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TrainingBenchmarkTest {
@@ -19,6 +20,7 @@ class TrainingBenchmarkTest {
   }
 
   @Test
+  @Tag("slow")
   void resultIsConsistentWithItself() {
     TransformerConfig config = new TransformerConfig(96, 16, 1, 2, 32, 8);
     TrainingBenchmark.Result result = TrainingBenchmark.run(config, 2, 1, 5);

@@ -54,11 +54,13 @@ class MutationTest {
   }
 
   @Test
+  @Tag("slow")
   void aFoldBeforeTheCommitIsFound() {
     assertBreaks(Promise.RECEIPT_HAS_ROW, new FoldsBeforeTheCommit());
   }
 
   @Test
+  @Tag("slow")
   void aForgottenUniquenessRuleIsFound() {
     assertBreaks(Promise.FOLDED_ONCE, new ForgetsUniqueness());
   }
@@ -74,6 +76,7 @@ class MutationTest {
   }
 
   @Test
+  @Tag("slow")
   void aSkippedFsyncOfTheOptimizersStateIsFound() {
     assertBreaks(Promise.HEAD_EXISTS, new SkipsTheFsyncOfOptimizerStates());
   }

@@ -6,6 +6,7 @@ import io.tributary.common.job.RoundRules;
 import io.tributary.common.store.CrashMoment;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * when they can again: the scenarios of docs/reference/recovery.md. Each is played with several
  * interleavings, and every promise is checked throughout.
  */
+@Tag("slow")
 class PartitionTest {
   private static final int INTERLEAVINGS =
       Integer.getInteger("jqwik.tries.default", 1_000) / 50; // 5, and with the slow tests 40

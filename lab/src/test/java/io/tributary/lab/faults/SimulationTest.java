@@ -66,6 +66,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void everyPromiseIsKeptWithABaseModel() throws InterruptedException {
     play(Schedule.FINE_TUNING, Schedule.FINE_TUNING + 40);
   }
@@ -78,6 +79,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void twoStudiesCompleteThroughDeclinesAndALongAbsence() throws InterruptedException {
     play(Schedule.STUDIES, Schedule.STUDIES + 10);
   }
@@ -129,6 +131,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void seedsThatOnceFoundADefectFindNoneNow() {
     for (long seed : ONCE_BROKEN) {
       Outcome verdict = Simulation.run(seed);
@@ -207,6 +210,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void withoutFaultsNothingIsDroppedAndNobodyDies() {
     for (long seed = 1; seed <= 50; seed++) {
       Outcome verdict = Simulation.run(Schedule.of(seed).withoutFaults(), Build.SOUND, 0);
@@ -227,6 +231,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void schedulesHoldEveryKindOfFaultAndEveryMoment() {
     Set<Object> seen = new HashSet<>();
     for (long seed = -500; seed <= 2_000; seed++) {

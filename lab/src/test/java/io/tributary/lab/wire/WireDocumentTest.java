@@ -45,6 +45,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -167,6 +168,7 @@ class WireDocumentTest {
   }
 
   @Test
+  @Tag("slow")
   void anotherProtocolIsDisconnectedWithoutAWord() throws Exception {
     try (RawSite site = RawSite.connect(coordinator.port(), certificates, "h2")) {
       site.send(HELLO);
@@ -233,6 +235,7 @@ class WireDocumentTest {
   }
 
   @Test
+  @Tag("slow")
   void framesThatAreNoneAreProtocolErrors() throws Exception {
     protocolError(site -> site.send(3, new byte[1]));
     protocolError(site -> site.send(0, new byte[0]));
@@ -405,6 +408,7 @@ class WireDocumentTest {
   }
 
   @Test
+  @Tag("slow")
   void aChunkThatIsNotWhatItsManifestSaysIsAProtocolError() throws Exception {
     inARound(
         "chunk",

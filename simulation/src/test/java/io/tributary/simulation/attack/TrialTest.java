@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ class TrialTest {
   }
 
   @Test
+  @Tag("slow")
   void everyRecordIsFoundInTheClearAndNotUnderNoiseAndMasks() throws IOException {
     assertThat(score(ROWS, new RecordAttack(), CLEAR)).isEqualTo(1);
     // One answer stands for all sites, so by chance it may be one site's record.
@@ -102,6 +104,7 @@ class TrialTest {
   }
 
   @Test
+  @Tag("slow")
   void everyWordThatWasReadIsNamed() throws IOException {
     Random random = new Random(2);
     String text =
@@ -133,6 +136,7 @@ class TrialTest {
   }
 
   @Test
+  @Tag("slow")
   void eachPoisonHarmsAPlainMeanAndTheMedianWithstandsTheLiar() throws IOException {
     Poisoning.Outcome clean = poisoned(Poisoning.Kind.CLEAN, null);
 
@@ -155,6 +159,7 @@ class TrialTest {
   }
 
   @Test
+  @Tag("slow")
   void twoLiarsOfTenWithHugeClaimsDoLittleHarmAndAreNamed() throws IOException {
     Poisoning poisoning = new Poisoning(2, -10, 0);
     JobSpec job =

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Whole simulations in which a site lies: the rule of the job is the rule of the rounds. */
 @Timeout(300)
+@Tag("slow")
 class AttackedSimulationTest {
   private static final List<String> WORDS = List.of("night", "king", "dead", "wall", "so", "the");
 
@@ -90,7 +91,6 @@ class AttackedSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void oneLyingSiteOfFiveRuinsTheMeanButNeitherTheMedianNorMultiKrum() throws IOException {
     assertThat(lossUnderAttackByCleanLoss(AggregationRules.UNBOUNDED)).isGreaterThan(1.2);
     assertThat(lossUnderAttackByCleanLoss(new AggregationRules(new CoordinateMedian())))

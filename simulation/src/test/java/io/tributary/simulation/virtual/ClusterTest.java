@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -121,6 +122,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void everyMeanGivesTheModelOfOneMachine() throws IOException {
     Set<String> digests = new HashSet<>();
     for (String more :
@@ -139,6 +141,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void aNewDriverFoldsTheTicketsOfTheLastButNeverOtherBits() throws IOException {
     Forgetful cluster = new Forgetful();
     cluster.failingRound = 2;

@@ -23,9 +23,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Jobs with {@code evaluate}, on a table whose label is whether x is above 0. */
+@Tag("slow")
 class EvaluatedSimulationTest {
   private static final String JOB =
 """

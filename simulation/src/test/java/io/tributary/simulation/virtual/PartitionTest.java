@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +61,7 @@ class PartitionTest {
   }
 
   @Property(tries = 200)
+  @Tag("slow")
   void everyByteGoesToExactlyOneSite(
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 12) int texts,

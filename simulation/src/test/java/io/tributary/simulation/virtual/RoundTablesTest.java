@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,7 @@ class RoundTablesTest {
   }
 
   @Test
+  @Tag("slow")
   void aRowSaysWhatBecameOfTheRound() throws IOException {
     RoundTables tables = open(List.of(), new ArrayList<>());
     tables.add(record(1), RoundLine.of(record(1), 1.25, 2.0));

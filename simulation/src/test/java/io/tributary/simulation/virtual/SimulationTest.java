@@ -17,12 +17,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whole simulations of a tiny model, with the real coordinator and real trainers. */
 @Timeout(300)
+@Tag("slow")
 class SimulationTest {
   private static final String WORDS =
       "the night is long and the king is dead so speak to the wall ";

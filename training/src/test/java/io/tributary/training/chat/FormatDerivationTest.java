@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,7 @@ class FormatDerivationTest {
   }
 
   @Property(seed = "1", tries = 16)
+  @Tag("slow")
   void aFormatComesBackFromItsOwnTemplate(
       @ForAll boolean trim,
       @ForAll boolean hasDefault,

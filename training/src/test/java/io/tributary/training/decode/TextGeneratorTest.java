@@ -16,6 +16,7 @@ import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TextGeneratorTest {
@@ -81,6 +82,7 @@ class TextGeneratorTest {
   }
 
   @Test
+  @Tag("slow")
   void encoderDecodersAndRecurrentModelsGenerateToo() {
     TransformerConfig both = CONFIG.edit().stack(Stack.ENCODER_DECODER).build();
     RecurrentConfig recurrent =

@@ -15,6 +15,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TokenReaderTest {
@@ -43,6 +44,7 @@ class TokenReaderTest {
   }
 
   @Property(seed = "1")
+  @Tag("slow")
   void byteFallbackGivesWhatTheWholeTextDecodesTo(
       @ForAll("texts") String before, @ForAll("texts") String answer) {
     StringBuilder bytes = new StringBuilder("\"▁a\":8");

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.DoubleRange;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
@@ -64,6 +65,7 @@ class InfillingExamplesTest {
   }
 
   @Property(tries = 300)
+  @Tag("slow")
   void sourceAndTextTogetherAreTheWindow(
       @ForAll @IntRange(min = 8, max = 200) int context,
       @ForAll @IntRange(min = 2, max = 900) int length,

@@ -7,6 +7,7 @@ import io.tributary.training.examples.WindowExamples.Window;
 import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.DoubleRange;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,7 @@ class WindowExamplesTest {
   }
 
   @Property(tries = 300)
+  @Tag("slow")
   void noTrainingWindowTouchesAHeldOutByteAndEachIsPredictedOnce(
       @ForAll @IntRange(min = 2, max = 30_000) int length,
       @ForAll @IntRange(min = 1, max = 80) int context,

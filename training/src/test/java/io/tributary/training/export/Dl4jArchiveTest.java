@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ class Dl4jArchiveTest {
 
   /** Its own entries, and none with the name of a class of ours. */
   @Test
+  @Tag("slow")
   void holdsConfigurationAndParameters() throws IOException {
     Path out = export(recurrent(RecurrentConfig.Cell.LSTM), WeightType.F32);
     List<String> names = new ArrayList<>();

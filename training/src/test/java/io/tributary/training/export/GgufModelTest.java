@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ class GgufModelTest {
 
   /** No direction exists in which the end's old row would win, and the new one is its equal. */
   @Property(tries = 200)
+  @Tag("slow")
   void theBytesOwnRowNeverWinsAndTheAddedOneIsTheEnd(@ForAll long seed) {
     float[] weights = TinyModel.weights(Twins.LLAMA, seed);
     List<ExportTensor> tensors = tensors(weights);

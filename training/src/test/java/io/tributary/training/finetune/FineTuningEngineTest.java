@@ -45,6 +45,7 @@ import java.util.function.DoubleUnaryOperator;
 import java.util.stream.IntStream;
 import org.bytedeco.javacpp.Pointer;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -131,6 +132,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void packedMicroBatchesGiveTheGradientOfSameDiffOnThePaddedBatch() {
     for (String family : List.of("gpt2", "llama")) {
       TransformerConfig config = model(family, "{kind: full}", "");
@@ -149,6 +151,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void everyTensorsGradientIsTheSlopeOfTheLoss() {
     for (TransformerConfig config : allKinds()) {
       float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
@@ -179,6 +182,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void whatAnEngineDidBeforeChangesNoBit() {
     for (TransformerConfig config : allKinds()) {
       float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
@@ -214,6 +218,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void aMergedExportAnswersAsTheTunedModelDidWithItsTrainedHead(@TempDir Path exports)
       throws IOException {
     for (TransformerConfig config : allKinds()) {
@@ -233,6 +238,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void generationEqualsThatOfTheMergedModelBeyondTheContextAndThroughBeams(@TempDir Path exports)
       throws IOException {
     for (String family : List.of("gpt2", "llama")) {
@@ -263,6 +269,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void theDefaultPathAndBfloat16AgreeWithOpenBlas() {
     assumeFalse(BackendKind.builtForCuda());
     for (TransformerConfig config : allKinds()) {
@@ -333,6 +340,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void aPackedRecordsGradientHasTheSameBitsWhoeverElseIsThere() {
     assumeTrue(Simd.available());
     int[] lengths = {1, 64, 7, 63, 62, 2, 61, 60, 59, 58, 57, 56, 5};
@@ -363,6 +371,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void trainedTokensAgreeOnBothBackEndsAndAreNeverPackedForDpSgd() {
     int first = new SplittableRandom(9).ints(1, 0, 256).sum();
     for (TransformerConfig config :
@@ -411,6 +420,7 @@ class FineTuningEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void theEstimateCoversTheMemoryThatALargeBatchTakes() {
     for (TransformerConfig config : allKinds()) {
       MemoryNeed need = MemoryNeed.of(config, StoredTypes.of(config), MemoryNeed.Engine.DL4J, 0);

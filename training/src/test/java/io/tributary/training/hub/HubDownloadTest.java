@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +40,7 @@ class HubDownloadTest extends HubFixture {
   }
 
   @Test
+  @Tag("slow")
   void aStalledDownloadResumes() throws IOException {
     environment.put("HF_HUB_DOWNLOAD_TIMEOUT", "2");
     server.on("cdn.*", 1, server::stall);
@@ -134,6 +136,7 @@ class HubDownloadTest extends HubFixture {
   }
 
   @Test
+  @Tag("slow")
   void aShardedModelNeedsEveryShard() {
     index("one.safetensors", "two.safetensors");
     server.put("one.safetensors", "1");

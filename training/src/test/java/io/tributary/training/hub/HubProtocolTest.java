@@ -9,6 +9,7 @@ import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -125,6 +126,7 @@ class HubProtocolTest extends HubFixture {
   }
 
   @Test
+  @Tag("slow")
   void aProxyCarriesTheRequestsAndGetsItsPassword() throws IOException {
     environment.put("HF_ENDPOINT", "http://hub.invalid");
     environment.put("http_proxy", server.endpoint().replace("//", "//me:p%40ss@"));

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +62,7 @@ class TemplateTest {
         "{% include 'file' %}",
         "{{ 1 // 0 }}"
       })
+  @org.junit.jupiter.api.Tag("slow")
   void aTemplateIsBoundedAndReachesNothing(String template) {
     assertThatThrownBy(() -> render(template)).isInstanceOf(TemplateException.class);
   }
@@ -74,6 +76,7 @@ class TemplateTest {
   }
 
   @Property(seed = "1", tries = 1000)
+  @Tag("slow")
   void aDamagedTemplateRendersOrIsRefused(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     StringBuilder text =

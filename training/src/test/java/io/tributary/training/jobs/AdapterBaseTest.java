@@ -101,6 +101,7 @@ class AdapterBaseTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"llama", "gpt2", "bert"})
+  @Tag("slow")
   void aJobGoesOnFromOurOwnAdapterAndSoDoesTheNext(String family) throws IOException {
     TinyCheckpoints.write(family, directory.resolve("base"));
     JobSpec job = job("base", family.equals("bert") ? ", data: {classes: [good, bad]}" : "");

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,6 +109,7 @@ class HeadPoolingTest {
 
   @ParameterizedTest
   @CsvSource({"SAFETENSORS", "PEFT"})
+  @Tag("slow")
   void aJobStartsFromAnExportWithoutItsAddedBlock(ModelExport.Format format) throws IOException {
     float[] expected = export(format, WeightType.F32);
     assertThat(untrained(model("out", ""))).containsExactly(expected, within(1e-4f));
@@ -117,6 +119,7 @@ class HeadPoolingTest {
   }
 
   @Test
+  @Tag("slow")
   void anAddedBlockThatWasTrainedElsewhereStays() throws IOException {
     assertThat(export(ModelExport.Format.SAFETENSORS, WeightType.F32)).isNotEmpty();
     Path file = directory.resolve("out/model.safetensors");
@@ -128,6 +131,7 @@ class HeadPoolingTest {
   }
 
   @Test
+  @Tag("slow")
   void bothBackEndsHaveTheSameGradient() {
     TransformerConfig model = model("m", CLASSES);
     float[] weights = TinyCheckpoints.shaken(model.layout(), 1);

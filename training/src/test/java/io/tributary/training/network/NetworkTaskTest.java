@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -68,6 +69,7 @@ class NetworkTaskTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void trainsAsTheTextbookDoes(NetworkKind kind) {
     NetworkTask task = task(kind, new Sgd(1e-9), SmallNetworks.layout(kind, false));
     TrainingResult result = train(task, RATE);
@@ -105,6 +107,7 @@ class NetworkTaskTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void startsEachTaskWithAFreshUpdater(NetworkKind kind) {
     NetworkTask task = task(kind, new Adam(1e-9), SmallNetworks.layout(kind, false));
     float[] first = train(task, 0.05).parameters();
@@ -113,6 +116,7 @@ class NetworkTaskTest {
   }
 
   @Test
+  @Tag("slow")
   void drawsDropoutFromTheTaskAlone() {
     NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
     byte[] program = SmallNetworks.program(kind, new Sgd(1e-9), 0.5);
@@ -127,6 +131,7 @@ class NetworkTaskTest {
   }
 
   @Test
+  @Tag("slow")
   void namesTheTensorThatDoesNotFit() {
     NetworkKind kind = NetworkKind.MULTI_LAYER_NETWORK;
     Initializer zeros = new Initializer.Zeros();
@@ -181,6 +186,7 @@ class NetworkTaskTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void aRecordsGradientIsTheTextbooksWhateverCameBefore(NetworkKind kind) {
     float[] start = SmallNetworks.start();
     TextbookPerceptron textbook =

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -235,6 +236,7 @@ class ModelFromTest {
   }
 
   @Test
+  @Tag("slow")
   void aDamagedListOfEntriesIsRefusedOrNamesOnlyKnownFiles() throws IOException {
     llama();
     byte[] sound = Files.readAllBytes(BaseFiles.locate(job("from: m", "").model().base()));

@@ -16,6 +16,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -212,6 +213,7 @@ class PretrainedRefusalTest {
   }
 
   @Test
+  @Tag("slow")
   void damagedConfigurationsAreReadOrRefused() throws IOException {
     int refused = 0;
     int read = 0;

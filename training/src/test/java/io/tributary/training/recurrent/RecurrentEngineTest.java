@@ -59,6 +59,7 @@ class RecurrentEngineTest {
 
   @ParameterizedTest
   @EnumSource(Cell.class)
+  @Tag("slow")
   void logitsAgreeWithTheOracle(Cell cell) {
     RecurrentConfig config = config(cell);
     float[] weights = weights(config, 1);

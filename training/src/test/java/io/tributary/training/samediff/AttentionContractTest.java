@@ -12,6 +12,7 @@ import io.tributary.training.TinyModel;
 import io.tributary.training.engine.TokenBatch;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,6 +29,7 @@ class AttentionContractTest {
 
   @ParameterizedTest
   @MethodSource("decoders")
+  @Tag("slow")
   void laterTokensChangeNothing(String variant) {
     TransformerConfig config = DECODERS.get(variant);
     double[] parameters = TinyModel.doubles(TinyModel.weights(config, 1));
@@ -61,6 +63,7 @@ class AttentionContractTest {
   }
 
   @Test
+  @Tag("slow")
   void patternsThatCoverTheContextAreFull() {
     assertSame(BASE, with(AttentionRules.MULTI_HEAD.local(T)));
     assertSame(BASE, with(AttentionRules.MULTI_HEAD.strided(1)));
@@ -69,6 +72,7 @@ class AttentionContractTest {
   }
 
   @Test
+  @Tag("slow")
   void tiledIsFull() {
     for (int tile = 1; tile <= T; tile++) {
       assertSame(BASE, with(AttentionRules.MULTI_HEAD.tiled(tile)));

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -254,6 +255,7 @@ class ExpertsTest {
   }
 
   @Test
+  @Tag("slow")
   void twoHundredRunsAllocateNothingThatStays() {
     Experts experts = new Experts(rules(2, 1.0));
     double[] seed = NodeHarness.gaussian(1, "seed", TOKENS, WIDTH);

@@ -66,6 +66,7 @@ class SameDiffDecoderTest {
   }
 
   @Test
+  @Tag("slow")
   void anEncoderDecoderTakesOneSourceAsWellAsSeveral() {
     for (AttentionRules attention : List.of(AttentionRules.MULTI_HEAD, AttentionRules.grouped(2))) {
       TransformerConfig config =
@@ -76,6 +77,7 @@ class SameDiffDecoderTest {
   }
 
   @Test
+  @Tag("slow")
   void promptsLongerThanAChunkAreReadInPieces() {
     agree(Variants.BASE.edit().contextLength(80).build(), 3, 100);
   }

@@ -13,6 +13,7 @@ import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.TokenBatch;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +29,7 @@ class SameDiffEngineTest {
   /** With two threads, each takes its share of the three sequences. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
+  @Tag("slow")
   void lossAndGradientAgreeWithTheOracle(int threads) {
     ComputeThreads.use(threads);
     float[] parameters = TinyModel.weights(CONFIG, 1);

@@ -150,6 +150,7 @@ class TiledAttentionTest {
 
   @ParameterizedTest
   @MethodSource("all")
+  @Tag("slow")
   void floatsEqualFullAttention(NaiveAttention oracle) {
     Map<String, double[]> values = values(oracle, 3);
     try (NodeHarness node = harness(oracle, new TiledAttention(), DataType.FLOAT, false)) {
@@ -242,6 +243,7 @@ class TiledAttentionTest {
   }
 
   @Test
+  @Tag("slow")
   void memoryGrowsWithTheTileAndNotWithTheSquareOfTheContext() {
     AttentionRules rules = AttentionRules.MULTI_HEAD.tiled(8);
     long half = scratchAfterARun(64, rules);

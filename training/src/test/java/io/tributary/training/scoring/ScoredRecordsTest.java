@@ -23,6 +23,7 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -125,6 +126,7 @@ class ScoredRecordsTest {
   }
 
   @Test
+  @Tag("slow")
   void equallyGoodModelsAreToldApartAtMostOnceInTwenty() {
     SplittableRandom random = new SplittableRandom(7);
     Supplier<ScoredRecords> model = () -> classifier(30, i -> random.nextDouble() < 0.7);

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ class ByteVocabularyTest {
 
   /** All byte values that occur in UTF-8, and every one of them where it can stand. */
   @Test
+  @Tag("slow")
   void everyByteOfATextIsItsToken() throws IOException {
     BitSet seen = new BitSet();
     try (HuggingFaceTextTokenizer tokenizer = open();

@@ -22,6 +22,7 @@ import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -170,6 +171,7 @@ class BinaryTablesTest {
   }
 
   @Test
+  @Tag("slow")
   void shouldRefuseWorkbooksBeyondTheLimits() throws IOException {
     assertRefused(workbook("<row/>".repeat(1 << 14), 1500), "for each packed one");
     assertRefused(
@@ -206,6 +208,7 @@ class BinaryTablesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"cells.xlsx", "zstd.parquet", "v2.parquet"})
+  @Tag("slow")
   void shouldRefuseCutFilesAndSurviveChangedBytes(String name) throws IOException {
     byte[] whole = Files.readAllBytes(FILES.resolve(name));
     Random random = new Random(7);

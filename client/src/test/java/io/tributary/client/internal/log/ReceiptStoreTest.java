@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.UUID;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import net.jqwik.api.lifecycle.BeforeContainer;
@@ -125,11 +126,13 @@ final class ReceiptStoreTest {
   }
 
   @Property(tries = 300)
+  @Tag("slow")
   void arbitraryBytesAreNoReceipt(@ForAll @Size(max = 300) byte[] bytes) throws IOException {
     assertUnbelievable(bytes);
   }
 
   @Property(tries = 300)
+  @Tag("slow")
   void aReceiptWithAnyChangedByteIsNotBelieved(
       @ForAll @IntRange(min = 0, max = 99_999) int position,
       @ForAll @IntRange(min = 1, max = 255) int change)

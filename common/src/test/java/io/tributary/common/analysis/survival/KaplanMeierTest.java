@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Holds curves under the disclosure rules against the textbook formulas on the pooled patients. */
@@ -194,6 +195,7 @@ class KaplanMeierTest {
   }
 
   @Test
+  @Tag("slow")
   void underTheDefaultRulesEveryNumberOfARandomCohortIsTrueOrWithheldAndNoCountIsSmall()
       throws IOException {
     int[] points = new int[2];

@@ -22,6 +22,7 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -72,6 +73,7 @@ class BoostingTest {
   }
 
   @Property(tries = 18, seed = "1")
+  @Tag("slow")
   void noBitDependsOnHowRowsAreSplitAmongSites(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     int kind = random.nextInt(3);

@@ -14,9 +14,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /** Runs that share sites, driven at random: never two at one site, and nobody starves. */
+@Tag("slow")
 class ClientSchedulerPropertyTest {
   private static final int STEPS = 300;
 

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The real file system is the oracle: whatever a program does, it sees the same on both. */
@@ -33,6 +34,7 @@ class FakeFileSystemTest {
   private final FileSystem mount = disk.mount(DiskFaults.NONE);
 
   @Property(tries = 60)
+  @Tag("slow")
   void aProgramSeesWhatItWouldSeeOnARealDisk(@ForAll long seed) throws IOException {
     Path real = Files.createTempDirectory("fake-disk-oracle");
     try {

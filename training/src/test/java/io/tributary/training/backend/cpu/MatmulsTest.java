@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.function.BiConsumer;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.nd4j.linalg.factory.Nd4j;
 
@@ -92,6 +93,7 @@ class MatmulsTest {
   }
 
   @Test
+  @Tag("slow")
   void float32IsExactUpToItsSumsOnAnyNumberOfThreads() {
     Matmuls library = Matmuls.open();
     try {
@@ -122,6 +124,7 @@ class MatmulsTest {
   }
 
   @Test
+  @Tag("slow")
   void bfloat16RoundsBothFactorsAndNothingElse() {
     check(Processor.matmuls(Precision.BFLOAT16, 1), MatmulsTest::rounded);
   }
@@ -136,6 +139,7 @@ class MatmulsTest {
    * All of the path for the processor's bfloat16 but the type, so that it runs on any processor.
    */
   @Test
+  @Tag("slow")
   void theCallsOfOneDnnsMatmulAreRight() {
     assumeTrue(Processor.hasOneDnn());
     BiConsumer<Term, Matrix> matmul =
@@ -152,6 +156,7 @@ class MatmulsTest {
 
   /** oneDNN's fast kernel for bfloat16 takes no others. */
   @Test
+  @Tag("slow")
   void bfloat16PassesOnlyDenseMatricesOnAnyNumberOfThreads() {
     Matmuls plain = Matmuls.open();
     BiConsumer<Term, Matrix> matmul =
@@ -175,6 +180,7 @@ class MatmulsTest {
   }
 
   @Test
+  @Tag("slow")
   void aPackedLayerAddsItsBiasAndLoraToEveryTile() {
     Matrix x = draw(40, 300, false, false);
     Matrix plain = draw(300, 700, true, true);

@@ -30,11 +30,13 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.nd4j.linalg.factory.Nd4j;
 
 /** The ND4J back end computes what the CPU's does, which other tests hold against transformers. */
+@Tag("slow")
 class BackendContractTest {
   private static final double ROUNDING = 2e-5;
 

@@ -15,6 +15,7 @@ import io.tributary.training.pretrained.TinyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What would cross the bus of a GPU. The module rules in {@code lab} see to it that no class but
  * {@link Transfers} can read or write an array's values, so that it counts them all.
  */
+@Tag("slow")
 class TransfersTest {
   @TempDir Path directory;
 

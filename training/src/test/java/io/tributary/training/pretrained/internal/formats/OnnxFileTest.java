@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -176,6 +177,7 @@ class OnnxFileTest {
   }
 
   @Test
+  @Tag("slow")
   void damagedFilesAreReadOrRefusedWithinBoundedMemory() throws IOException {
     byte[] valid =
         new OnnxWriter()

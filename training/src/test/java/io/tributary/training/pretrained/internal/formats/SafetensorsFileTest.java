@@ -14,6 +14,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -197,6 +198,7 @@ class SafetensorsFileTest {
   }
 
   @Test
+  @Tag("slow")
   void damagedFilesAreReadOrRefusedWithinBoundedMemory() throws IOException {
     byte[] valid =
         new SafetensorsWriter()
