@@ -21,7 +21,9 @@ import jdk.incubator.vector.VectorSpecies;
  * inlined, each vector becomes an object. And the API's own sums and exponentials are not used:
  * their bits may change when the method is compiled.
  *
- * <p>Sums start from a broadcast 0. From {@code FloatVector.zero}, Java 17 may box every step.
+ * <p>Sums start from a broadcast 0. From {@code FloatVector.zero}, Java 17 may box every step. And
+ * bits are reinterpreted by {@code reinterpretShape}, because Java 27 boxes in {@code
+ * reinterpretAsFloats} and {@code reinterpretAsInts}. The test {@code WarmSteps} finds boxes.
  */
 final class SimdKernels extends PlainKernels {
   private static final VectorSpecies<Float> FLOATS = FloatVector.SPECIES_PREFERRED;
@@ -224,17 +226,17 @@ final class SimdKernels extends PlainKernels {
       FloatVector a = fromArray(FLOATS, low, i);
       FloatVector b = fromArray(FLOATS, high, i);
       IntVector words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at);
-      sum0 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum0);
-      sum0 = words.and(upper).reinterpretAsFloats().fma(b, sum0);
+      sum0 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum0);
+      sum0 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum0);
       words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + apart);
-      sum1 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum1);
-      sum1 = words.and(upper).reinterpretAsFloats().fma(b, sum1);
+      sum1 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum1);
+      sum1 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum1);
       words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + 2 * apart);
-      sum2 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum2);
-      sum2 = words.and(upper).reinterpretAsFloats().fma(b, sum2);
+      sum2 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum2);
+      sum2 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum2);
       words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + 3 * apart);
-      sum3 = words.lanewise(LSHL, shift).reinterpretAsFloats().fma(a, sum3);
-      sum3 = words.and(upper).reinterpretAsFloats().fma(b, sum3);
+      sum3 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum3);
+      sum3 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum3);
     }
     sum0.intoArray(lanes, 0);
     sum1.intoArray(lanes, LANES);
@@ -258,7 +260,10 @@ final class SimdKernels extends PlainKernels {
           .fma(r, broadcast(FLOATS, 1f / 2))
           .fma(r, broadcast(FLOATS, 1f))
           .fma(r, broadcast(FLOATS, 1f))
-          .mul(biased.reinterpretAsInts().lanewise(LSHL, 23).reinterpretAsFloats())
+          .mul(
+              ((IntVector) biased.reinterpretShape(INTS, 0))
+                  .lanewise(LSHL, 23)
+                  .reinterpretShape(FLOATS, 0))
           .intoArray(x, i);
     }
     for (int i = whole; i < n; i++) {
@@ -290,10 +295,10 @@ final class SimdKernels extends PlainKernels {
   public void widen(short[] bits, float[] into, int at, int n) {
     int whole = n & -LANES;
     for (int i = 0; i < whole; i += LANES) {
-      ((IntVector) ShortVector.fromArray(SHORTS, bits, i).convertShape(S2I, INTS, 0))
-          .lanewise(LSHL, 16)
-          .reinterpretAsFloats()
-          .intoArray(into, at + i);
+      IntVector wide =
+          ((IntVector) ShortVector.fromArray(SHORTS, bits, i).convertShape(S2I, INTS, 0))
+              .lanewise(LSHL, 16);
+      ((FloatVector) wide.reinterpretShape(FLOATS, 0)).intoArray(into, at + i);
     }
     for (int i = whole; i < n; i++) {
       into[at + i] = widened(bits[i]);
@@ -342,7 +347,8 @@ final class SimdKernels extends PlainKernels {
     int whole = n & -LANES;
     for (int i = 0; i < whole; i += LANES) {
       FloatVector x = fromArray(FLOATS, values, from + i);
-      IntVector all = broadcast(FLOATS, Float.NaN).blend(x, x.eq(x)).reinterpretAsInts();
+      IntVector all =
+          (IntVector) broadcast(FLOATS, Float.NaN).blend(x, x.eq(x)).reinterpretShape(INTS, 0);
       IntVector rounded = all.lanewise(LSHR, 16).and(1).add(0x7fff).add(all).lanewise(LSHR, 16);
       ((ShortVector) rounded.convertShape(I2S, SHORTS, 0)).intoArray(bits, i);
     }
