@@ -1,9 +1,12 @@
 package io.tributary.common.system;
 
 import io.tributary.common.store.DurableFiles;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -24,12 +27,31 @@ public final class NativeDirectory {
     return allowsLoading(temporary()) ? temporary() : own().orElse(temporary());
   }
 
-  /**
-   * Sets a library's system property to {@link #find}, unless the user has, or there is no need.
-   */
+  /** Sets a library's system property to {@link #own}, unless the user has, or there is no need. */
   public static void offer(String property) {
-    if (System.getProperty(property) == null && !allowsLoading(temporary())) {
+    if (System.getProperty(property) != null) {
+      return;
+    }
+    if (OperatingSystem.isWindows()) {
+      own().ifPresent(NativeDirectory::deleteLeftovers);
+    }
+    if (OperatingSystem.isWindows() || !allowsLoading(temporary())) {
       own().ifPresent(directory -> System.setProperty(property, directory.toString()));
+    }
+  }
+
+  /**
+   * On Windows a process cannot delete a library that it has loaded, so a later one does. A new
+   * file stays, because its process may be about to load it.
+   */
+  private static void deleteLeftovers(Path directory) {
+    long old = Instant.now().minusSeconds(60).toEpochMilli();
+    File[] libraries =
+        directory
+            .toFile()
+            .listFiles(file -> file.getName().endsWith(".dll") && file.lastModified() < old);
+    for (File library : Objects.requireNonNullElse(libraries, new File[0])) {
+      boolean unusedUnlessLoaded = library.delete();
     }
   }
 
