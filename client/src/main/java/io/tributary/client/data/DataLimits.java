@@ -1,6 +1,5 @@
 package io.tributary.client.data;
 
-import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.common.config.Kinds;
 
 /**
@@ -34,17 +33,9 @@ public record DataLimits(
   /** For a heap of this size. */
   public static DataLimits forHeap(long heapBytes) {
     return new DataLimits(
-        1L << 30,
-        heapBytes,
-        100_000,
-        32,
-        4L << 30,
-        2_000_000,
-        4 << 20,
-        MemoryBounds.MAX_COLUMNS,
-        10_000,
-        200,
-        100);
+        1L << 30, heapBytes, 100_000, 32, 4L << 30, 2_000_000, 4 << 20,
+        100_000, // more columns than there are human genes
+        10_000, 200, 100);
   }
 
   /** For the heap of this process. */

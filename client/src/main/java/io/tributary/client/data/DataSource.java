@@ -7,7 +7,6 @@ import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.SourceKeys;
-import io.tributary.client.data.internal.tables.ColumnEntries;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;
@@ -376,7 +375,28 @@ public record DataSource(
 
   /** How a column of a job is written here; it has a name. */
   public Column column(String jobName, boolean isLabel) {
-    return new ColumnEntries(this, List.of()).of(jobName, isLabel);
+    Column stated = statedColumn(jobName);
+    Map<String, String> values = new TreeMap<>(isLabel && labels != null ? labels : Map.of());
+    values.putAll(stated.values());
+    return new Column(
+        Objects.requireNonNullElse(stated.name(), isLabel && label != null ? label : jobName),
+        stated.factor(),
+        stated.offset(),
+        values,
+        Stream.concat(
+                stated.gaps().stream(), Stream.ofNullable(missingValues).flatMap(List::stream))
+            .toList(),
+        stated.decimalComma(),
+        stated.dates());
+  }
+
+  private Column statedColumn(String jobName) {
+    if (columns != null && columns.containsKey(jobName)) {
+      return columns.get(jobName);
+    }
+    int at =
+        columns == null ? Vocabulary.ABSENT : Vocabulary.ofNames(columns.keySet()).indexOf(jobName);
+    return at < 0 ? Column.named(null) : List.copyOf(columns.values()).get(at);
   }
 
   /**

@@ -54,8 +54,9 @@ public final class Pictures {
         if (IdxFiles.holdsImages(file)) {
           IdxFiles.read(
               file,
-              (in, place, label, picture) ->
-                  sink.picture(in, place, label, picture.resized(source.resize())));
+              each ->
+                  sink.picture(
+                      file, each.place(), each.label(), each.picture().resized(source.resize())));
         } else {
           Images.read(
               file,

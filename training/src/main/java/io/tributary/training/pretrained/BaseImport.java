@@ -8,7 +8,6 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.training.pretrained.internal.bases.BaseCopies;
-import io.tributary.training.pretrained.internal.bases.BaseOutline;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.LlamaKind;
 import io.tributary.training.pretrained.internal.families.VisionKind;
@@ -82,7 +81,7 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
       TaskHead head = checkpoint.described().heads().chosen(kind, wanted);
       // All that needs no weights is checked first.
       TransformerConfig model =
-          checkpoint.described().model(BaseOutline.unpacked(name, revision), head);
+          checkpoint.described().model(BaseCopies.unpacked(name, revision), head);
       List<Checkpoint.Part> parts = checkpoint.parts(model);
       requireTokens(files, tokens(files), model.vocabularySize());
       String digest =

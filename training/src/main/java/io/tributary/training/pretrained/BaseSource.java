@@ -14,6 +14,7 @@ import io.tributary.training.pretrained.internal.heads.TaskHead;
 import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.stream.IntStream;
 
@@ -62,7 +63,9 @@ public final class BaseSource {
 
   /** Its weights. */
   public List<Shard> shards() {
-    return files.shardStarts();
+    return files.weights().stream()
+        .map(slice -> new Shard(slice.file().toAbsolutePath().toString(), slice.start()))
+        .toList();
   }
 
   /** Configuration, tokenizer and chat template by their file names, as they came. */
@@ -82,7 +85,10 @@ public final class BaseSource {
 
   /** The head for a job's kind and classes; either may be null. */
   public Head head(HeadRules.Kind kind, List<String> wanted) {
-    return TaskHead.forJob(files.json(SourceFiles.CONFIG), kind, wanted);
+    HuggingFaceConfig config = files.json(SourceFiles.CONFIG);
+    TaskHead head = TaskHead.forJob(config, kind, wanted);
+    return new Head(
+        head.rules(), head.classes(), TaskHead.stated(config).equals(Optional.of(head)));
   }
 
   /** The base model that these files pack into. */

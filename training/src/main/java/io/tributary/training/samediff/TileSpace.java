@@ -1,6 +1,6 @@
 package io.tributary.training.samediff;
 
-import io.tributary.training.samediff.TiledAttention.TileRules;
+import io.tributary.common.model.AttentionRules;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,6 +41,16 @@ final class TileSpace implements AutoCloseable {
   final NativeCall subtract = call(new NativeCall("subtract"));
   final NativeCall multiply = call(new NativeCall("multiply"));
 
+  /**
+   * What a node is told.
+   *
+   * @param scale of scores
+   * @param rules with a tile length
+   * @param causal whether later positions are hidden
+   * @param groups G
+   */
+  record TileRules(double scale, AttentionRules rules, boolean causal, int groups) {}
+
   /** Scratch of one tile, in the shapes that calls want. */
   static final class Tile {
     final INDArray grouped; // (B·K, G, n, m)
@@ -70,7 +80,7 @@ final class TileSpace implements AutoCloseable {
   }
 
   TileSpace(
-      TiledAttention owner, TileRules rules, String keep, List<INDArray> inputs, String purpose) {
+      ScratchArrays scratch, TileRules rules, String keep, List<INDArray> inputs, String purpose) {
     INDArray q = inputs.get(0);
     INDArray k = inputs.get(1);
     this.rules = rules;
@@ -83,19 +93,19 @@ final class TileSpace implements AutoCloseable {
     this.pattern = new TilePattern(rules.rules(), rules.causal(), (int) queries, (int) keys);
     long stack = batches * heads * groups;
     long n = pattern.queriesOf(0);
-    scoreMemory = owner.scratch(purpose, type, stack * n * pattern.keysOf(0));
-    INDArray sums = owner.scratch(keep + "log.sums", type, stack * queries);
+    scoreMemory = scratch.array(purpose, type, stack * n * pattern.keysOf(0));
+    INDArray sums = scratch.array(keep + "log.sums", type, stack * queries);
     for (int i = 0; i < pattern.queryTiles(); i++) {
       long length = pattern.queriesOf(i);
       logSums.add(HostOp.view(sums, stack * n * i, new long[] {stack, length, 1}, length, 1, 1));
     }
     for (int number = 0; number < pattern.masks().size(); number++) {
-      masks.add(mask(owner, number));
+      masks.add(mask(scratch, number));
     }
     scaledScores = call(NativeCall.matrixProduct(false, true, rules.scale(), false));
   }
 
-  private INDArray mask(TiledAttention owner, int number) {
+  private INDArray mask(ScratchArrays scratch, int number) {
     TilePattern.Mask mask = pattern.masks().get(number);
     int length = mask.queries() * mask.keys();
     // Layers of the same rules and lengths cut the same masks in the same order.
@@ -103,7 +113,7 @@ final class TileSpace implements AutoCloseable {
         "mask.%s%s.%s.%s.%s".formatted(number, rules.rules(), rules.causal(), queries, keys);
     double[] values = new double[length];
     mask.hidden().stream().forEach(i -> values[i] = TransformerGraph.HIDDEN);
-    INDArray array = owner.scratch(name, type, length);
+    INDArray array = scratch.array(name, type, length);
     array.assign(Nd4j.createFromArray(values));
     return array.reshape('c', 1, mask.queries(), mask.keys());
   }
@@ -139,8 +149,8 @@ final class TileSpace implements AutoCloseable {
   }
 
   /** Values to compare rows' maxima with: rows that see nothing lie below. */
-  INDArray floor(TiledAttention owner) {
-    INDArray floor = owner.scratch("floor", type, 1);
+  INDArray floor(ScratchArrays scratch) {
+    INDArray floor = scratch.array("floor", type, 1);
     floor.assign(FLOOR);
     return floor.reshape('c', 1, 1, 1);
   }

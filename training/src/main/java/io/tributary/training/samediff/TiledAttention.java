@@ -2,15 +2,13 @@ package io.tributary.training.samediff;
 
 import io.tributary.common.model.AttentionRules;
 import io.tributary.training.samediff.TileSpace.Tile;
+import io.tributary.training.samediff.TileSpace.TileRules;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.nd4j.autodiff.samediff.SDVariable;
-import org.nd4j.linalg.api.buffer.DataType;
 import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.api.ops.impl.transforms.strict.Exp;
 import org.nd4j.linalg.api.ops.impl.transforms.strict.Log;
@@ -30,7 +28,7 @@ import org.nd4j.linalg.factory.Nd4j;
  * queries and keys, s width of values.
  */
 public final class TiledAttention {
-  private final Map<String, INDArray> scratch = new HashMap<>();
+  private final ScratchArrays scratch = new ScratchArrays();
   private int layers;
 
   /**
@@ -63,30 +61,9 @@ public final class TiledAttention {
     return layer.outputVariable();
   }
 
-  /**
-   * What a node is told.
-   *
-   * @param scale of scores
-   * @param rules with a tile length
-   * @param causal whether later positions are hidden
-   * @param groups G
-   */
-  record TileRules(double scale, AttentionRules rules, boolean causal, int groups) {}
-
-  /** An array that any layer may overwrite; zeros at first. */
-  INDArray scratch(String name, DataType type, long length) {
-    return scratch.computeIfAbsent(name + "/" + length, key -> Nd4j.create(type, length));
-  }
-
   /** Values of all arrays that are kept beside the graph's. */
   public long scratchValues() {
-    return scratch.values().stream().mapToLong(INDArray::length).sum();
-  }
-
-  /** Frees the arrays of all layers; the next run makes new ones. */
-  void release() {
-    scratch.values().forEach(INDArray::close);
-    scratch.clear();
+    return scratch.values();
   }
 
   /**
@@ -143,7 +120,7 @@ public final class TiledAttention {
         tiles.space.close();
         tiles = null;
       }
-      TiledAttention.this.release();
+      scratch.release();
     }
 
     /** Per-row state of a query tile, in the shapes that calls want. */
@@ -154,7 +131,7 @@ public final class TiledAttention {
       final INDArray grouped; // (B·K, G, n, 1)
 
       Rows(String purpose, TileSpace space, INDArray like, long n) {
-        INDArray values = scratch(purpose + n, like.dataType(), space.stack() * n);
+        INDArray values = scratch.array(purpose + n, like.dataType(), space.stack() * n);
         stacked = values.reshape('c', space.stack(), n, 1);
         flat = values.reshape('c', space.stack() * n, 1);
         reduced = values.reshape('c', space.stack(), n);
@@ -181,13 +158,13 @@ public final class TiledAttention {
       private final NativeCall divide;
 
       ForwardTiles(List<INDArray> inputs, INDArray result) {
-        space = new TileSpace(TiledAttention.this, rules, keep(), inputs, "scores");
+        space = new TileSpace(scratch, rules, keep(), inputs, "scores");
         q = space.queryTiles(inputs.get(0));
         k = space.sharedKeyTiles(inputs.get(1));
         v = space.sharedKeyTiles(inputs.get(2));
         present = space.presentTiles(inputs);
         output = space.queryTiles(result);
-        floor = space.floor(TiledAttention.this);
+        floor = space.floor(scratch);
         for (int i = 0; i < q.size(); i++) {
           List<Rows> kinds = new ArrayList<>();
           for (String purpose : List.of("maxima", "sums", "new.maxima", "new.sums")) {
@@ -195,7 +172,7 @@ public final class TiledAttention {
           }
           rows.add(kinds);
         }
-        INDArray column = scratch("ones", result.dataType(), space.pattern.keysOf(0));
+        INDArray column = scratch.array("ones", result.dataType(), space.pattern.keysOf(0));
         column.assign(1);
         for (int j = 0; j < k.size(); j++) {
           ones.add(HostOp.view(column, 0, new long[] {space.pattern.keysOf(j), 1}, 1, 1));
@@ -305,7 +282,7 @@ public final class TiledAttention {
         tiles.space.close();
         tiles = null;
       }
-      TiledAttention.this.release();
+      scratch.release();
     }
 
     /** Everything that stays the same from run to run. */
@@ -342,7 +319,7 @@ public final class TiledAttention {
         List<INDArray> inputs = all.subList(0, all.size() - 2);
         output = all.get(all.size() - 2);
         outputGradient = all.get(all.size() - 1);
-        space = new TileSpace(TiledAttention.this, rules, forward.keep(), inputs, "scores");
+        space = new TileSpace(scratch, rules, forward.keep(), inputs, "scores");
         q = space.queryTiles(inputs.get(0));
         k = space.sharedKeyTiles(inputs.get(1));
         v = space.sharedKeyTiles(inputs.get(2));
@@ -357,11 +334,13 @@ public final class TiledAttention {
         }
         var type = output.dataType();
         long rows = output.length() / output.size(3);
-        tileMemory = scratch("score.gradients", type, space.tile(0, 0).flat.length());
-        products = scratch("products", type, output.length()).reshape('c', rows, output.size(3));
-        ones = scratch("ones.of.values", type, output.size(3)).reshape('c', output.size(3), 1);
+        tileMemory = scratch.array("score.gradients", type, space.tile(0, 0).flat.length());
+        products =
+            scratch.array("products", type, output.length()).reshape('c', rows, output.size(3));
+        ones =
+            scratch.array("ones.of.values", type, output.size(3)).reshape('c', output.size(3), 1);
         ones.assign(1);
-        rowSums = scratch("row.sums", type, rows).reshape('c', rows, 1);
+        rowSums = scratch.array("row.sums", type, rows).reshape('c', rows, 1);
         rowSumTiles =
             space.queryTiles(
                 rowSums.reshape('c', output.size(0), output.size(1), output.size(2), 1));

@@ -20,6 +20,7 @@ import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.ImageProcessor;
 import io.tributary.training.pretrained.internal.formats.Modality;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.internal.heads.TaskHead;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -129,7 +130,7 @@ public final class TorchImport {
         () -> outline.imported(name, wanted, kind),
         () -> {
           try {
-            BaseSource.Head head = outline.head(kind, wanted);
+            TaskHead head = outline.head(kind, wanted);
             BaseModel unpacked = outline.unpacked(name);
             Map<String, Object> question =
                 Map.of(

@@ -1,9 +1,8 @@
 package io.tributary.client.data.internal.files;
 
-import io.tributary.client.data.DataReader;
 import java.io.IOException;
 
-/** A file, or the rest of one, that cannot be made sense of; {@link DataReader} reports it. */
+/** A file, or the rest of one, that cannot be made sense of; its reader reports it. */
 public final class BadTextException extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -1,14 +1,10 @@
 package io.tributary.client.data.internal.files;
 
 import io.tributary.client.data.DataFormat;
-import io.tributary.client.data.DataSource;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.formats.BinaryTables;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
@@ -44,28 +40,6 @@ public final class FileFormats {
       case "jsonl", "ndjson" -> DataFormat.JSON_LINES;
       default -> BinaryTables.endings().contains(ending) ? DataFormat.CSV : DataFormat.TEXT;
     };
-  }
-
-  /**
-   * Whether a file of another ending is Excel's "Text (Tab delimited)" or "Unicode Text". Plain
-   * text may have tabs too, so the site must name columns, or the file be UTF-16 unannounced.
-   */
-  static boolean isTabbedText(DataSource source) {
-    if (!Files.isRegularFile(SourceKeys.location(source))) {
-      return false;
-    }
-    try (InputStream in = UnpackedBytes.of(SourceKeys.location(source))) {
-      byte[] head = in.readNBytes(16 << 10);
-      TextEncoding encoding = EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8);
-      List<String> lines = new String(head, DecodingReader.charset(encoding)).lines().toList();
-      return (source.text() != null
-              || source.label() != null
-              || source.columns() != null
-              || (encoding != TextEncoding.UTF_8 && source.encoding() == TextEncoding.AUTO))
-          && 2 * lines.stream().filter(line -> line.strip().contains("\t")).count() > lines.size();
-    } catch (IOException e) {
-      return false; // whoever reads it says why
-    }
   }
 
   /** What follows the last dot of a file's name, in lower case; empty without a dot. */

@@ -1,6 +1,5 @@
 package io.tributary.client.data.internal.files;
 
-import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataLimits;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
@@ -21,7 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Lists a site's files in the order that {@link DataFiles} describes, within the limits. */
+/** Lists a site's files in the order that {@code DataFiles} describes, within the limits. */
 public final class FileListing {
 
   private static final Pattern LITTER =

@@ -15,8 +15,7 @@ public final class MemoryBounds {
   /** Heap for the name, the label and the digests of an image, with room to list them again. */
   private static final int BYTES_AN_IMAGE = 600;
 
-  /** More than there are human genes. */
-  public static final int MAX_COLUMNS = 100_000;
+  public static final int MAX_COLUMNS = DataLimits.standard().maxColumns();
 
   private MemoryBounds() {}
 

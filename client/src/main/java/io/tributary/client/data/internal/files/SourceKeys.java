@@ -2,10 +2,14 @@ package io.tributary.client.data.internal.files;
 
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tags.Tag;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -16,9 +20,7 @@ public final class SourceKeys {
   /** The format of one of its files by its ending, or by its tabs if it is the only one. */
   public static DataFormat formatOf(DataSource source, Path file) {
     DataFormat found = FileFormats.ofFile(file);
-    return found == DataFormat.TEXT
-            && file.equals(location(source))
-            && FileFormats.isTabbedText(source)
+    return found == DataFormat.TEXT && file.equals(location(source)) && isTabbedText(source)
         ? DataFormat.CSV
         : found;
   }
@@ -84,5 +86,27 @@ public final class SourceKeys {
   /** Whether the first row names the columns. */
   public static boolean hasHeader(DataSource source) {
     return source.header() == null || source.header();
+  }
+
+  /**
+   * Whether a file of another ending is Excel's "Text (Tab delimited)" or "Unicode Text". Plain
+   * text may have tabs too, so the site must name columns, or the file be UTF-16 unannounced.
+   */
+  private static boolean isTabbedText(DataSource source) {
+    if (!Files.isRegularFile(location(source))) {
+      return false;
+    }
+    try (InputStream in = UnpackedBytes.of(location(source))) {
+      byte[] head = in.readNBytes(16 << 10);
+      TextEncoding encoding = EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8);
+      List<String> lines = new String(head, DecodingReader.charset(encoding)).lines().toList();
+      return (source.text() != null
+              || source.label() != null
+              || source.columns() != null
+              || (encoding != TextEncoding.UTF_8 && source.encoding() == TextEncoding.AUTO))
+          && 2 * lines.stream().filter(line -> line.strip().contains("\t")).count() > lines.size();
+    } catch (IOException e) {
+      return false; // whoever reads it says why
+    }
   }
 }

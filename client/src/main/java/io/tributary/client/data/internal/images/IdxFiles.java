@@ -1,7 +1,6 @@
 package io.tributary.client.data.internal.images;
 
 import io.tributary.client.data.Picture;
-import io.tributary.client.data.Pictures;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.model.ImageSize;
 import java.io.BufferedInputStream;
@@ -10,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.NullMarked;
@@ -31,8 +31,11 @@ public final class IdxFiles {
     return OF_LABELS.matcher(file.toString()).matches();
   }
 
-  /** Gives each image at its own size. */
-  public static void read(Path file, Pictures.Sink sink) throws IOException {
+  /** One image of a file, at its own size. Its place counts from 1, and its label may be empty. */
+  public record Entry(int place, String label, Picture picture) {}
+
+  /** Gives the images in the order of the file. */
+  public static void read(Path file, Consumer<Entry> sink) throws IOException {
     Path labelFile =
         file.resolveSibling(file.getFileName().toString().replaceFirst(IMAGES, "labels$1idx1$2"));
     try (DataInputStream in = open(file);
@@ -54,11 +57,11 @@ public final class IdxFiles {
       for (int i = 0; i < count; i++) {
         byte[] bytes = new byte[size.values()];
         in.readFully(bytes);
-        sink.picture(
-            file,
-            i + 1,
-            labels == null ? "" : Integer.toString(labels.readUnsignedByte()),
-            new Picture(size, bytes));
+        sink.accept(
+            new Entry(
+                i + 1,
+                labels == null ? "" : Integer.toString(labels.readUnsignedByte()),
+                new Picture(size, bytes)));
       }
       if (in.read() >= 0
           || (labels != null && labels.read() >= 0)) { // at its end, gzip checks its sum

@@ -165,17 +165,17 @@ public final class ImageCheck {
       if (IdxFiles.holdsImages(file)) {
         IdxFiles.read(
             file,
-            (in, place, label, picture) ->
+            each ->
                 images.add(
                     image(
                         listed,
-                        place,
-                        label.intern(),
-                        picture.size().width(),
-                        picture.size().height(),
-                        StoredImage.digest(picture.bytes()),
+                        each.place(),
+                        each.label().intern(),
+                        each.picture().size().width(),
+                        each.picture().size().height(),
+                        StoredImage.digest(each.picture().bytes()),
                         stamp,
-                        picture)));
+                        each.picture())));
       } else if (!known.isEmpty() && known.get(0).stamp() == stamp) {
         known.forEach(
             same ->

@@ -4,15 +4,14 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.ClosestName;
+import io.tributary.common.config.Kinds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The entries of {@code data.columns}, matched with a job's columns and a table's. A site's file
@@ -20,12 +19,14 @@ import java.util.stream.Stream;
  */
 public final class ColumnEntries {
   private final DataSource source;
+  private final DataSource withoutEntries;
   private final List<String> keys;
   private final Vocabulary entries;
   private final Vocabulary columns;
 
   public ColumnEntries(DataSource source, List<String> names) {
     this.source = source;
+    this.withoutEntries = Kinds.with(source, "columns", null);
     this.keys = source.columns() == null ? List.of() : List.copyOf(source.columns().keySet());
     this.entries = Vocabulary.ofNames(keys);
     this.columns = Vocabulary.ofNames(names);
@@ -41,23 +42,7 @@ public final class ColumnEntries {
     int at = entries.indexOf(jobName);
     // Of a table with both t and T, the entry of one is not that of the other.
     boolean twin = at >= 0 && indexOf(jobName) >= 0 && indexOf(keys.get(at)) != indexOf(jobName);
-    DataSource.Column stated =
-        at < 0 || twin ? DataSource.Column.named(null) : source.columns().get(keys.get(at));
-    Map<String, String> values =
-        new TreeMap<>(isLabel && source.labels() != null ? source.labels() : Map.of());
-    values.putAll(stated.values());
-    return new DataSource.Column(
-        Objects.requireNonNullElse(
-            stated.name(), isLabel && source.label() != null ? source.label() : jobName),
-        stated.factor(),
-        stated.offset(),
-        values,
-        Stream.concat(
-                stated.gaps().stream(),
-                Stream.ofNullable(source.missingValues()).flatMap(List::stream))
-            .toList(),
-        stated.decimalComma(),
-        stated.dates());
+    return (at < 0 || twin ? withoutEntries : source).column(jobName, isLabel);
   }
 
   private boolean statesFormat(String key) {

@@ -28,12 +28,19 @@ import java.util.stream.Stream;
  * verifies the cached file before it uses it.
  */
 public final class BaseCopies {
+  static final String NO_DIGEST = "0".repeat(64);
+
   /** By their sources' fingerprints: a sweep resolves one model many times. */
   private static final Map<String, String> DIGESTS = new ConcurrentHashMap<>();
 
   private static final int DIGEST_CHARACTERS = 64;
 
   private BaseCopies() {}
+
+  /** Returns a base model that has only a name, because it is not packed yet. */
+  public static BaseModel unpacked(String name, String revision) {
+    return new BaseModel(name, revision, NO_DIGEST, 1, false, false);
+  }
 
   /** The digest of the base model that the files pack into. Nothing is packed. */
   public static String digest(SourceFiles files) {

@@ -7,7 +7,6 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.pretrained.BaseImport;
-import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.ImageProcessor;
@@ -26,10 +25,9 @@ import java.util.Optional;
  * digest, and cannot be loaded.
  */
 public final class BaseOutline {
-  private static final String NO_DIGEST = "0".repeat(64);
 
   /** Stands for the digest of the tokenizer. */
-  public static final String NO_TOKENIZER = "sha256:" + NO_DIGEST;
+  public static final String NO_TOKENIZER = "sha256:" + BaseCopies.NO_DIGEST;
 
   private final HuggingFaceConfig config;
   private final HuggingFaceConfig processor;
@@ -68,20 +66,15 @@ public final class BaseOutline {
                     Optional.of(StoredTypes.in(files))));
   }
 
-  /** A base model that has only a name. */
-  public static BaseModel unpacked(String name, String revision) {
-    return new BaseModel(name, revision, NO_DIGEST, 1, false, false);
-  }
-
   /** Its {@code config.json}. */
   public String config() {
     return config.keys().toString();
   }
 
-  /** The same, with how it reads images if it does. */
+  /** Returns a base model that has only a name, and how it reads images if it does. */
   public BaseModel unpacked(String name) {
     return Kinds.with(
-        unpacked(name, null),
+        BaseCopies.unpacked(name, null),
         "vision",
         Modality.of(config) == Modality.IMAGES ? ImageProcessor.read(config, processor) : null);
   }
@@ -97,7 +90,7 @@ public final class BaseOutline {
   }
 
   /** The head for a job's kind and classes; either may be null. */
-  public BaseSource.Head head(HeadRules.Kind kind, List<String> wanted) {
+  public TaskHead head(HeadRules.Kind kind, List<String> wanted) {
     return TaskHead.forJob(config, kind, wanted);
   }
 
@@ -108,7 +101,8 @@ public final class BaseOutline {
       TaskHead head =
           TaskHead.chosen(
               kind, wanted, TaskHead.stated(config), Families.isEncoder(checkpoint.family()));
-      return new BaseImport(checkpoint.model(unpacked(name, null), head), head.classes());
+      return new BaseImport(
+          checkpoint.model(BaseCopies.unpacked(name, null), head), head.classes());
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(name + ": " + e.getMessage(), e);
     }

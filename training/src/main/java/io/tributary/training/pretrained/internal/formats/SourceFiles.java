@@ -7,7 +7,6 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
-import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -89,7 +88,8 @@ public final class SourceFiles {
 
   private static final Duration COARSE_TICK = Duration.ofSeconds(3);
 
-  private record Slice(Path file, long start, long bytes) {}
+  /** A range of bytes in a file. */
+  public record Slice(Path file, long start, long bytes) {}
 
   private final Path place;
   private final Map<String, Slice> slices = new TreeMap<>();
@@ -388,13 +388,7 @@ public final class SourceFiles {
     return all;
   }
 
-  public List<BaseSource.Shard> shardStarts() {
-    return weights().stream()
-        .map(shard -> new BaseSource.Shard(shard.file().toAbsolutePath().toString(), shard.start()))
-        .toList();
-  }
-
-  private List<Slice> weights() {
+  public List<Slice> weights() {
     return slices.keySet().stream().filter(SHARD.asMatchPredicate()).map(slices::get).toList();
   }
 

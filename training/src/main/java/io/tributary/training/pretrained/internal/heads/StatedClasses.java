@@ -1,6 +1,6 @@
 package io.tributary.training.pretrained.internal.heads;
 
-import io.tributary.training.pretrained.ClassNames;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -29,8 +29,10 @@ public final class StatedClasses {
     if (IntStream.range(0, count).allMatch(id -> names.get(id).equals(placeholder(id)))) {
       return Optional.empty();
     }
+    JsonNode byId = config.group("id2label").node();
     if (Set.copyOf(names).size() != count
-        || !config.group("id2label").node().equals(ClassNames.keys(names, count).get("id2label"))) {
+        || byId.size() != count
+        || !IntStream.range(0, count).allMatch(id -> byId.path(Integer.toString(id)).isTextual())) {
       throw config.refused(
           "id2label", "the head needs a name of its own for each id from 0 to " + (count - 1));
     }

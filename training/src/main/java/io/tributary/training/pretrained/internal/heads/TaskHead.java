@@ -3,7 +3,6 @@ package io.tributary.training.pretrained.internal.heads;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.HeadRules;
-import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Modality;
 import java.util.List;
@@ -160,19 +159,20 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
     return classes == null ? 1 : classes.size();
   }
 
-  public static BaseSource.Head forJob(
+  public static TaskHead forJob(
       HuggingFaceConfig config, HeadRules.Kind kind, List<String> wanted) {
-    Optional<TaskHead> own = stated(config);
+
     boolean images = Modality.of(config) == Modality.IMAGES;
-    TaskHead head = chosen(kind, wanted, own, images);
+    TaskHead head = chosen(kind, wanted, stated(config), images);
     if (images) {
       requireForImages(head.kind());
     }
-    return new BaseSource.Head(
-        head.kind().languageModel()
-            ? HeadRules.languageModel(head.kind(), false)
-            : HeadRules.ofFamily(head.kind(), head.logits()),
-        head.classes(),
-        own.equals(Optional.of(head)));
+    return head;
+  }
+
+  public HeadRules rules() {
+    return kind.languageModel()
+        ? HeadRules.languageModel(kind, false)
+        : HeadRules.ofFamily(kind, logits());
   }
 }
