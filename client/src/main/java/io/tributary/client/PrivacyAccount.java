@@ -4,7 +4,6 @@ import io.tributary.client.internal.privacy.SpendAccount;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * A site's account of its private releases: what each run has spent of the privacy budget. Safe on
@@ -78,6 +77,6 @@ public final class PrivacyAccount {
 
   /** A delta as people write it. */
   public static String shown(double delta) {
-    return String.format(Locale.ROOT, "%.3e", delta).replaceFirst("\\.?0*e", "e");
+    return SpendAccount.shown(delta);
   }
 }

@@ -16,7 +16,6 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.DurableFiles;
-import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
@@ -26,7 +25,6 @@ import io.tributary.common.wire.v1.SignedStatement;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +55,15 @@ public final class SharedMemory implements ClientStorage {
 
   /** For clients whose trainings a cluster does, with {@link #prepare}. */
   public SharedMemory(Function<TrainingTask, Ticket> cluster) {
-    this.storage = new MemoryStorage(cluster);
+    this.storage =
+        new MemoryStorage(
+            cluster == null
+                ? null
+                : (order, task) -> {
+                  Ticket ticket = cluster.apply(task);
+                  return MemoryStorage.ready(
+                      order, ticket.bytes(), order.terms().declared(ticket.metrics()));
+                });
   }
 
   /**
@@ -80,7 +86,7 @@ public final class SharedMemory implements ClientStorage {
 
   /** What stands for a simulated site's secret: with the job's seed, its split can be repeated. */
   public static byte[] splitSecret(SiteName site) {
-    return Sha256.begin().digest(site.value().getBytes(StandardCharsets.UTF_8));
+    return MemoryStorage.splitSecret(site);
   }
 
   /**

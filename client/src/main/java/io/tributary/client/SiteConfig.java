@@ -2,13 +2,13 @@ package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.datasets.DatasetChecks;
 import io.tributary.client.internal.datasets.DatasetReader;
-import io.tributary.client.internal.datasets.InheritedPolicies;
-import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.process.EngineRules;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
@@ -24,9 +24,11 @@ import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Route;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -65,7 +67,7 @@ import java.util.TreeMap;
  * @param engine what computes models of texts and pictures; default DL4J
  * @param datasets further data sets, by the names under which jobs ask for them
  */
-@ReadAs(InheritedPolicies.class)
+@ReadAs(SiteConfig.InheritedPolicies.class)
 public record SiteConfig(
     Coordinator coordinator,
     Tls tls,
@@ -96,12 +98,18 @@ public record SiteConfig(
    *     site's
    * @param trainers of networks that learn from this data set
    */
-  @JsonDeserialize(using = DatasetReader.class)
+  @JsonDeserialize(using = Dataset.Reader.class)
   public record Dataset(
       @JsonUnwrapped DataSource data,
       SitePolicy policy,
       SiteBudget privacy,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<TrainerRules> trainers) {
+    static final class Reader extends DatasetReader<Dataset> {
+      Reader() {
+        super(Dataset.class);
+      }
+    }
+
     public Dataset {
       trainers = trainers == null ? List.of() : List.copyOf(trainers);
       Checks.range("the number of trainers", trainers.size(), 0, MAX_TRAINERS);
@@ -123,6 +131,38 @@ public record SiteConfig(
           policy == null ? null : resolve(directory, policy),
           privacy,
           trainers.stream().map(trainer -> trainer.resolvedAgainst(directory)).toList());
+    }
+  }
+
+  /**
+   * Gives a data set's policy every key that the site's policy states and it does not. Only stated
+   * keys are merged, because some defaults depend on other keys.
+   */
+  record InheritedPolicies() implements ReadAs.Reading {
+    @Override
+    public Object meant(Object read, JsonNode stated) {
+      SiteConfig site = (SiteConfig) read;
+      Map<String, Dataset> datasets = new TreeMap<>(site.datasets());
+      datasets.replaceAll(
+          (name, dataset) -> {
+            if (dataset.policy() == null) {
+              return dataset;
+            }
+            Map<String, Object> keys = statedKeys(site.policy(), stated);
+            keys.putAll(statedKeys(dataset.policy(), stated.path("datasets").path(name)));
+            return Kinds.with(dataset, "policy", Kinds.create(SitePolicy.class, keys));
+          });
+      return Kinds.with(site, "datasets", datasets);
+    }
+
+    private static Map<String, Object> statedKeys(SitePolicy policy, JsonNode owner) {
+      Map<String, Object> keys = Kinds.parameters(policy);
+      keys.keySet()
+          .removeIf(
+              key ->
+                  !owner.path("policy").hasNonNull(key)
+                      || "".equals(owner.path("policy").path(key).textValue()));
+      return keys;
     }
   }
 
@@ -316,7 +356,7 @@ public record SiteConfig(
     reconnect = reconnect == null ? ReconnectBounds.DEFAULT : reconnect;
     engine = engine == null ? EngineRules.DL4J : engine;
     Map<String, Dataset> named = new TreeMap<>(datasets == null ? Map.of() : datasets);
-    DatasetChecks.requireNames(named);
+    DatasetNames.requireNames(named);
     for (Map.Entry<String, Dataset> entry : named.entrySet()) {
       entry.setValue(entry.getValue().restrictedByBudget(policy, privacy));
     }
@@ -362,12 +402,27 @@ public record SiteConfig(
           UserErrorException.Kind.USAGE, file + ": data is missing: the site's file must state it");
     }
     SiteConfig config = stated.resolvedAgainst(file.toAbsolutePath().normalize().getParent());
-    SiteDatasets.of(config)
-        .policies()
-        .filter(policy -> policy.trustedSites() != null)
-        .forEach(TrustedSites::trusted);
-    DatasetChecks.requireOwnFilesForOwnBudgets(file, SiteDatasets.of(config));
+    config.checkDatasets(file);
     return config;
+  }
+
+  /** Checks what depends on other files, once the paths are absolute. */
+  private void checkDatasets(Path file) {
+    List<SitePolicy> policies = new ArrayList<>();
+    Map<String, DataSource> sources = new TreeMap<>();
+    if (hasDefaultDataset()) {
+      policies.add(policy);
+      sources.put(DatasetNames.DEFAULT, data);
+    }
+    datasets.forEach(
+        (name, dataset) -> {
+          policies.add(Objects.requireNonNullElse(dataset.policy(), policy));
+          sources.put(name, dataset.data());
+        });
+    policies.stream().filter(each -> each.trustedSites() != null).forEach(TrustedSites::trusted);
+    datasets.keySet().stream()
+        .filter(name -> datasets.get(name).privacy() != null)
+        .forEach(name -> DatasetChecks.requireOwnFiles(file, name, sources));
   }
 
   /**
@@ -378,7 +433,32 @@ public record SiteConfig(
    * @throws UserErrorException if the site has no such data set
    */
   public SiteConfig forDataset(String name) {
-    return SiteDatasets.view(this, name == null ? SiteDatasets.DEFAULT : name);
+    String key = Objects.requireNonNullElse(name, DatasetNames.DEFAULT);
+    if (key.equals(DatasetNames.DEFAULT) && hasDefaultDataset()) {
+      return this;
+    }
+    Dataset dataset = datasets.get(key);
+    if (dataset == null) {
+      throw UserErrorException.refused(
+          "%s: its file has %s"
+              .formatted(
+                  DatasetNames.lackOf(key),
+                  datasets.isEmpty()
+                      ? "no datasets"
+                      : "the datasets " + String.join(", ", datasets.keySet())));
+    }
+    Map<String, Object> keys = Kinds.parameters(this);
+    keys.put("data", dataset.data());
+    keys.put("policy", Objects.requireNonNullElse(dataset.policy(), policy));
+    keys.put("trainers", dataset.trainers());
+    if (dataset.data() == null) {
+      keys.remove("engine"); // trainers bring their own
+    }
+    return Kinds.create(SiteConfig.class, keys);
+  }
+
+  private boolean hasDefaultDataset() {
+    return data != null || !trainers.isEmpty() || datasets.isEmpty();
   }
 
   /** Where this site writes down who did what. */

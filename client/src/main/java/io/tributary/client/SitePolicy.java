@@ -1,11 +1,10 @@
 package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.QuietHours;
+import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseModel;
@@ -80,13 +79,6 @@ public record SitePolicy(
     Long maxBaseBytes,
     Boolean refuseSimilarRows,
     Boolean listNames) {
-
-  private static final List<String> METRICS =
-      List.of(
-          JobSpec.TRAINING_METRICS.get(0),
-          JobSpec.HELD_OUT_ACCURACY,
-          PolicyChecks.LOSS,
-          PolicyChecks.SCORES);
 
   /** Who lets a job in that is within all bounds. */
   public enum Approval {
@@ -243,9 +235,9 @@ public record SitePolicy(
     models = words(models);
     metrics = words(metrics);
     quietHours = words(quietHours);
-    if (metrics != null && !METRICS.containsAll(metrics)) {
+    if (metrics != null && !MetricNames.ALL.containsAll(metrics)) {
       throw new IllegalArgumentException(
-          "policy.metrics is %s but must name some of %s".formatted(metrics, METRICS));
+          "policy.metrics is %s but must name some of %s".formatted(metrics, MetricNames.ALL));
     }
     for (String hours : quietHours == null ? List.<String>of() : quietHours) {
       var unusedChecked = QuietHours.covers(hours, Instant.EPOCH);

@@ -8,6 +8,7 @@ import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.process.EngineRules;
@@ -88,7 +89,7 @@ public final class SiteTrainers implements LocalTrainer {
     OfDataset only = new OfDataset();
     only.texts = textsOrNull;
     only.byProgram.putAll(byProgram);
-    datasets.put(SiteDatasets.DEFAULT, only);
+    datasets.put(DatasetNames.DEFAULT, only);
   }
 
   /**
@@ -111,7 +112,7 @@ public final class SiteTrainers implements LocalTrainer {
     SiteTrainers all = new SiteTrainers();
     LocalTrainer first = null; // with which the engine is chosen, and closed
     for (String name : SiteDatasets.of(config).byName().keySet()) {
-      SiteConfig view = SiteDatasets.view(config, name);
+      SiteConfig view = config.forDataset(name);
       try {
         OfDataset dataset = withPrograms(view, name);
         all.datasets.put(name, dataset);
@@ -132,9 +133,9 @@ public final class SiteTrainers implements LocalTrainer {
         }
       } catch (UserErrorException e) {
         all.close();
-        throw name.equals(SiteDatasets.DEFAULT)
+        throw name.equals(DatasetNames.DEFAULT)
             ? e
-            : new UserErrorException(e.kind(), SiteDatasets.keyOf(name) + ": " + e.getMessage(), e);
+            : new UserErrorException(e.kind(), DatasetNames.keyOf(name) + ": " + e.getMessage(), e);
       }
     }
     all.pretrained =
@@ -318,7 +319,7 @@ public final class SiteTrainers implements LocalTrainer {
   private OfDataset datasetOf(JobSpec job) {
     OfDataset dataset = datasets.get(SiteDatasets.nameIn(job));
     if (dataset == null) {
-      throw new TaskRefusedException(SiteDatasets.lackOf(SiteDatasets.nameIn(job)));
+      throw new TaskRefusedException(DatasetNames.lackOf(SiteDatasets.nameIn(job)));
     }
     return dataset;
   }

@@ -2,7 +2,6 @@ package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import io.tributary.client.internal.terms.ComputeChoices;
-import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Checks;
 import io.tributary.training.backend.BackendKind;
@@ -35,7 +34,7 @@ public record SiteTraining(Integer steps, Integer threads, String precision, Str
       BackendKind unusedButChecked = BackendKind.of(BACKEND, backend);
     }
     if (threads != null) {
-      Checks.range("training.threads", threads, 1, TrainingChoices.MAX_THREADS);
+      Checks.range("training.threads", threads, 1, ComputeChoices.MAX_THREADS);
     }
     if (steps != null) {
       Checks.range("training.steps", steps, 1, LocalTraining.MAX_STEPS);

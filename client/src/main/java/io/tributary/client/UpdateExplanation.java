@@ -10,6 +10,7 @@ import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.task.TaskAdmission;
+import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
@@ -457,7 +458,7 @@ public record UpdateExplanation(
         STAYS_HOME,
         privacy,
         List.of(),
-        Stream.of(PolicyChecks.LOSS, PolicyChecks.SCORES)
+        Stream.of(MetricNames.LOSS, MetricNames.SCORES)
             .filter(name -> !PolicyChecks.lets(policy, name))
             .toList(),
         Sha256.hex(offered.toJson()),
@@ -529,7 +530,7 @@ public record UpdateExplanation(
     line(out, "\nWith the update:");
     line(out, "  weight %,d, from %,d training examples here", weight, exampleCount);
     metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
-    if (withheld.contains(PolicyChecks.LOSS)) {
+    if (withheld.contains(MetricNames.LOSS)) {
       line(out, "\nFor each evaluation: nothing, by policy.metrics.");
     } else if (privacy != null) {
       line(

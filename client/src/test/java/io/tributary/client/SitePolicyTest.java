@@ -178,8 +178,11 @@ class SitePolicyTest {
   })
   void quietHoursBeginAndEndWhereTheySay(String hours, String within, String outside) {
     SitePolicy policy = policy("quiet-hours: " + hours);
-    assertThat(QuietHours.quietAt(policy, Instant.parse("2026-12-" + within + ":00Z"))).isPresent();
-    assertThat(QuietHours.quietAt(policy, Instant.parse("2026-12-" + outside + ":00Z"))).isEmpty();
+    assertThat(QuietHours.quietAt(policy.quietHours(), Instant.parse("2026-12-" + within + ":00Z")))
+        .isPresent();
+    assertThat(
+            QuietHours.quietAt(policy.quietHours(), Instant.parse("2026-12-" + outside + ":00Z")))
+        .isEmpty();
     assertThatThrownBy(() -> policy("quiet-hours: x" + hours)).hasMessageContaining("write it as");
   }
 

@@ -205,7 +205,8 @@ public final class AdminClient implements JobReader {
 
   @Override
   public JobView fetch(String name, Path out, BiConsumer<Long, Long> progress) throws IOException {
-    return new JobFetch(this, this::model, progress).into(out, name);
+    return new JobFetch(() -> job(name), this::model, progress)
+        .into(out, spec(name), () -> result(name));
   }
 
   private ModelSource model(JobView job) {

@@ -45,6 +45,7 @@ public interface JobReader {
    * @return the job as it stood
    */
   default JobView fetch(String name, Path out, BiConsumer<Long, Long> progress) throws IOException {
-    return new JobFetch(this, StoredModel::new, progress).into(out, name);
+    return new JobFetch(() -> job(name), StoredModel::new, progress)
+        .into(out, spec(name), () -> result(name));
   }
 }

@@ -21,6 +21,7 @@ import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.Collections;
 import java.util.HashMap;
@@ -118,8 +119,9 @@ public final class Kinds {
     Class<?>[] types =
         components.values().stream().map(RecordComponent::getType).toArray(Class<?>[]::new);
     try {
-      return type.getDeclaredConstructor(types)
-          .newInstance(components.keySet().stream().map(offered::get).toArray());
+      Constructor<T> constructor = type.getDeclaredConstructor(types);
+      constructor.setAccessible(true); // a record need not be public
+      return constructor.newInstance(components.keySet().stream().map(offered::get).toArray());
     } catch (ReflectiveOperationException e) {
       if (e.getCause() instanceof IllegalArgumentException
           || e.getCause() instanceof UserErrorException) {

@@ -2,6 +2,7 @@ package io.tributary.client.internal.consent;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.config.OneLine;
@@ -54,7 +55,7 @@ public final class JobPolicies {
   private String keptName(Digest job) {
     Path file = file(job).orElse(null);
     try {
-      return file == null || Files.notExists(file) ? SiteDatasets.DEFAULT : Files.readString(file);
+      return file == null || Files.notExists(file) ? DatasetNames.DEFAULT : Files.readString(file);
     } catch (IOException e) {
       throw UserErrorException.failed(
           "%s cannot be read (%s): check the disk".formatted(file, OneLine.of(e)), e);

@@ -23,10 +23,6 @@ public final class PolicyChecks {
   public static final String NO_STATISTICS =
       "statistics have no noise and no secure aggregation, and epsilon does not cover them: this site gives them only with policy.statistics: true";
 
-  public static final String LOSS = "held-out-loss";
-
-  public static final String SCORES = "scores";
-
   private PolicyChecks() {}
 
   /**

@@ -1,6 +1,5 @@
 package io.tributary.client.internal.consent;
 
-import io.tributary.client.SitePolicy;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads {@code policy.quiet-hours}, the times at which a site begins no task. */
 public final class QuietHours {
@@ -26,8 +26,8 @@ public final class QuietHours {
   private QuietHours() {}
 
   /** The quiet hours in which an instant lies. */
-  public static Optional<String> quietAt(SitePolicy policy, Instant now) {
-    return Stream.ofNullable(policy.quietHours())
+  public static Optional<String> quietAt(@Nullable List<String> quietHours, Instant now) {
+    return Stream.ofNullable(quietHours)
         .flatMap(List::stream)
         .filter(hours -> covers(hours, now))
         .findFirst();

@@ -3,6 +3,7 @@ package io.tributary.client.internal.consent;
 import io.tributary.client.PrivacyAccount;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
@@ -131,7 +132,7 @@ public final class ReviewOpening {
   }
 
   private static String ofEvaluations(JobSpec job, UpdateExplanation leaving) {
-    if (leaving.withheld().contains(PolicyChecks.LOSS)) {
+    if (leaving.withheld().contains(MetricNames.LOSS)) {
       return "No result of an evaluation leaves, because this site's policy withholds it.";
     }
     return "For each evaluation, the coordinator sees the size of this site's validation set and the loss on it"

@@ -322,7 +322,7 @@ public final class SiteConsent {
 
   private Answer permission(JobSpec job, Digest digest, boolean busy) {
     Answer answer = approval(digest);
-    return QuietHours.quietAt(datasets.policyFor(job), clock.instant())
+    return QuietHours.quietAt(datasets.policyFor(job).quietHours(), clock.instant())
         .filter(any -> answer.agrees() && !busy)
         .map(hours -> new Answer(Verdict.VERDICT_RESTS, "quiet hours, " + hours))
         .orElse(answer);

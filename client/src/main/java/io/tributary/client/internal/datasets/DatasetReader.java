@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
-import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataSource;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
@@ -19,10 +18,16 @@ import java.util.Objects;
 /**
  * Reads an entry of {@code datasets}: a path alone, or the keys of {@code data} mixed with its own.
  */
-public final class DatasetReader extends JsonDeserializer<SiteConfig.Dataset> {
+public abstract class DatasetReader<T extends Record> extends JsonDeserializer<T> {
+  private final Class<T> type;
+
+  /** Takes the entry's record, which has a component {@code data}. */
+  protected DatasetReader(Class<T> type) {
+    this.type = type;
+  }
+
   @Override
-  public SiteConfig.Dataset deserialize(JsonParser parser, DeserializationContext context)
-      throws IOException {
+  public T deserialize(JsonParser parser, DeserializationContext context) throws IOException {
     String key = "datasets." + parser.currentName();
     Map<String, Object> parts = new HashMap<>();
     try {
@@ -31,7 +36,7 @@ public final class DatasetReader extends JsonDeserializer<SiteConfig.Dataset> {
       if (data == parser || data.nextToken() != JsonToken.END_OBJECT) {
         parts.put("data", context.readValue(data, DataSource.class));
       }
-      return Kinds.create(SiteConfig.Dataset.class, parts);
+      return Kinds.create(type, parts);
     } catch (ValueInstantiationException | IllegalArgumentException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
       String message = String.valueOf(cause.getMessage());
@@ -40,10 +45,7 @@ public final class DatasetReader extends JsonDeserializer<SiteConfig.Dataset> {
               ? key + message.substring("data".length())
               : key + ": " + message;
       throw ValueInstantiationException.from(
-          parser,
-          named,
-          context.constructType(SiteConfig.Dataset.class),
-          new IllegalArgumentException(named, e));
+          parser, named, context.constructType(type), new IllegalArgumentException(named, e));
     }
   }
 
@@ -51,7 +53,7 @@ public final class DatasetReader extends JsonDeserializer<SiteConfig.Dataset> {
    * Sets the entry's own keys aside while reading. A tree would lose how words such as No or 01 are
    * spelled.
    */
-  private static final class OnlyDataKeys extends JsonParserDelegate {
+  private final class OnlyDataKeys extends JsonParserDelegate {
     private final DeserializationContext context;
     private final Map<String, Object> parts;
     private final int depth;
@@ -68,7 +70,7 @@ public final class DatasetReader extends JsonDeserializer<SiteConfig.Dataset> {
       while (delegate.nextToken() == JsonToken.FIELD_NAME
           && getParsingContext().getNestingDepth() == depth) {
         String key = currentName();
-        RecordComponent own = Kinds.components(SiteConfig.Dataset.class).get(key);
+        RecordComponent own = Kinds.components(type).get(key);
         if (own == null) {
           break;
         }
@@ -80,7 +82,7 @@ public final class DatasetReader extends JsonDeserializer<SiteConfig.Dataset> {
                     delegate, context.getTypeFactory().constructType(own.getGenericType())));
           }
         } catch (JsonMappingException e) {
-          e.prependPath(SiteConfig.Dataset.class, key);
+          e.prependPath(type, key);
           throw e;
         }
       }

@@ -4,6 +4,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.FileChanges;
 import io.tributary.client.data.internal.tables.ListedColumns;
+import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.runtime.Daemons;
@@ -117,9 +118,9 @@ public final class SiteCatalogue {
       LOG.warn(
           "the {} columns of {} are too many to be listed: choose some by policy.columns",
           columns.size(),
-          SiteDatasets.keyOf(name));
+          DatasetNames.keyOf(name));
     } catch (RuntimeException e) {
-      LOG.warn("the columns of {} are not listed: {}", SiteDatasets.keyOf(name), OneLine.of(e));
+      LOG.warn("the columns of {} are not listed: {}", DatasetNames.keyOf(name), OneLine.of(e));
     }
     return List.of();
   }

@@ -2,7 +2,7 @@ package io.tributary.client.internal.home;
 
 import static io.tributary.common.config.UserErrorException.refused;
 
-import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -170,7 +170,7 @@ public final class SpendFile {
       String dataset,
       String source) {
     public String datasetName() {
-      return Objects.requireNonNullElse(dataset, SiteDatasets.DEFAULT);
+      return Objects.requireNonNullElse(dataset, DatasetNames.DEFAULT);
     }
   }
 

@@ -16,6 +16,8 @@ import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.storage.HomeStorage;
 import io.tributary.client.internal.task.ClientTasks;
+import io.tributary.client.internal.terms.DatasetNames;
+import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
@@ -256,7 +258,7 @@ public final class SitePage implements PageServer.Subject {
               PrivacyAccount.Statement budget = account.statement(name);
               rows.add(
                   row(
-                      name.equals(SiteDatasets.DEFAULT) ? "(default)" : name,
+                      name.equals(DatasetNames.DEFAULT) ? "(default)" : name,
                       Optional.ofNullable(entry.source())
                           .map(DataSource::path)
                           .orElse("read by its trainers"),
@@ -313,12 +315,11 @@ public final class SitePage implements PageServer.Subject {
                                     .map(name -> ", " + name)
                                     .collect(Collectors.joining()),
                             "each evaluation",
-                            !PolicyChecks.lets(datasets.policyFor(terms.job()), PolicyChecks.LOSS)
+                            !PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
                                 ? "nothing"
                                 : (terms.privacy() == null
                                         ? PolicyChecks.lets(
-                                                datasets.policyFor(terms.job()),
-                                                PolicyChecks.SCORES)
+                                                datasets.policyFor(terms.job()), MetricNames.SCORES)
                                             ? "the loss, and counts or sums of the answers, over "
                                             : "the loss over "
                                         : "the loss with noise, over ")

@@ -4,7 +4,6 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.PrivacyAccount.Entry;
 import io.tributary.client.PrivacyAccount.Statement;
 import io.tributary.client.SiteBudget;
@@ -14,9 +13,9 @@ import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.home.SpendFile.Line;
 import io.tributary.client.internal.home.SpendFile.Plan;
+import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.PrivateData;
 import io.tributary.common.config.Kinds;
@@ -361,7 +360,7 @@ public final class SpendAccount {
                 + " what one record can add.",
             terms.data().records().count(),
             job.privacy().epsilon(),
-            PrivacyAccount.shown(job.privacy().delta()),
+            shown(job.privacy().delta()),
             job.rounds(),
             plan.sigma()));
     lines.add(
@@ -370,7 +369,7 @@ public final class SpendAccount {
             "Budget: %.2f of %s spent (delta %s); this job %.2f, together %.2f.",
             now.spent(),
             budget == null ? "no bound" : String.format(Locale.ROOT, "%.2f", budget.epsilon()),
-            PrivacyAccount.shown(now.delta()),
+            shown(now.delta()),
             Accountant.epsilon(cost, now.delta()),
             Accountant.epsilon(
                 order -> promised(plan.datasetName(), null, order) + cost.applyAsDouble(order),
@@ -679,9 +678,14 @@ public final class SpendAccount {
 
   // ---- the lines ----
 
+  /** Returns a delta as people write it. */
+  public static String shown(double delta) {
+    return String.format(Locale.ROOT, "%.3e", delta).replaceFirst("\\.?0*e", "e");
+  }
+
   /** What is spent, run by run. */
   public Statement statement() {
-    return statement(SiteDatasets.DEFAULT);
+    return statement(DatasetNames.DEFAULT);
   }
 
   /** The same of the budget that covers a data set. */

@@ -1,8 +1,6 @@
 package io.tributary.client.internal.storage;
 
 import io.netty.buffer.ByteBuf;
-import io.tributary.client.SharedMemory;
-import io.tributary.client.SharedMemory.Ticket;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;
 import io.tributary.client.internal.home.ModelDownload;
@@ -14,6 +12,7 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ChunkSource;
@@ -23,6 +22,7 @@ import io.tributary.common.wire.ProtocolException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -33,13 +33,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage behind {@link SharedMemory}, which all clients of a simulation share. Only {@link
+ * The storage behind {@code SharedMemory}, which all clients of a simulation share. Only {@link
  * #put} may be called outside the simulation's thread.
  */
 public final class MemoryStorage implements ClientStorage {
@@ -50,27 +51,20 @@ public final class MemoryStorage implements ClientStorage {
 
   private final Map<SiteName, SpendAccount> accounts = new ConcurrentHashMap<>();
   private final Map<SiteName, ReadyUpdate> privateUpdates = new ConcurrentHashMap<>();
-  private final @Nullable Function<TrainingTask, Ticket> cluster; // null without one
+  private final @Nullable BiFunction<TaskOrder, TrainingTask, ReadyUpdate>
+      cluster; // null without one
   private final Map<SiteName, LocalState> states = new ConcurrentHashMap<>();
   private @Nullable Function<SiteName, LocalState> newState;
   private byte @Nullable [] jobJson;
   private @Nullable JobSpec job;
 
-  public MemoryStorage(@Nullable Function<TrainingTask, Ticket> cluster) {
+  public MemoryStorage(@Nullable BiFunction<TaskOrder, TrainingTask, ReadyUpdate> cluster) {
     this.cluster = cluster;
   }
 
   @Override
   public Optional<ReadyUpdate> ticket(TaskOrder order, Supplier<TrainingTask> task) {
-    return Optional.ofNullable(cluster)
-        .map(there -> there.apply(task.get()))
-        .map(
-            ticket ->
-                ReadyUpdate.of(
-                    order,
-                    ChunkSource.ofBytes(
-                        ticket.bytes(), Manifest.of(ticket.bytes(), order.terms().chunkBytes())),
-                    order.terms().declared(ticket.metrics())));
+    return Optional.ofNullable(cluster).map(there -> there.apply(order, task.get()));
   }
 
   /**
@@ -205,7 +199,11 @@ public final class MemoryStorage implements ClientStorage {
                 order.terms().job().updateBytes()
                     + (order.masking() == null ? 0 : order.masking().members().trailerBytes())));
     content.writeTo(out);
-    ByteBuffer bytes = out.whole();
+    return ready(order, out.whole(), metrics);
+  }
+
+  /** Makes an update of bytes that are whole in memory. */
+  public static ReadyUpdate ready(TaskOrder order, ByteBuffer bytes, Map<String, Double> metrics) {
     Manifest manifest = Manifest.of(bytes.duplicate(), order.terms().chunkBytes());
     return ReadyUpdate.of(order, ChunkSource.ofBytes(bytes, manifest), metrics);
   }
@@ -215,11 +213,14 @@ public final class MemoryStorage implements ClientStorage {
     return true;
   }
 
+  public static byte[] splitSecret(SiteName site) {
+    return Sha256.begin().digest(site.value().getBytes(StandardCharsets.UTF_8));
+  }
+
   @Override
   public SpendAccount account(SiteName site) {
     return accounts.computeIfAbsent(
-        site,
-        any -> SpendAccount.inMemory(SharedMemory.splitSecret(site), null, Clock.systemUTC()));
+        site, any -> SpendAccount.inMemory(splitSecret(site), null, Clock.systemUTC()));
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.tributary.client.internal.task;
 
 import io.netty.buffer.ByteBuf;
-import io.tributary.client.ClientCore;
 import io.tributary.client.ClientPorts;
 import io.tributary.client.SessionBounds;
 import io.tributary.client.SitePolicy;
@@ -75,7 +74,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * A client's work: at most one task at a time, from its offer to its outcome. {@link ClientCore}
+ * A client's work: at most one task at a time, from its offer to its outcome. {@code ClientCore}
  * brings the coordinator's messages, and says when a connection opens or is gone.
  *
  * <pre>

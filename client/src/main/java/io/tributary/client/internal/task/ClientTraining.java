@@ -9,6 +9,7 @@ import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
+import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.SiteDatasets;
@@ -269,10 +270,10 @@ public final class ClientTraining {
       var unusedOrRefused = analyses.of(order);
       return new LocalEvaluation(0, 1);
     }
-    if (!PolicyChecks.lets(datasets.policyFor(terms.job()), PolicyChecks.LOSS)
+    if (!PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
         && !terms.job().asksStatistics()) {
       throw new TaskRefusedException(
-          "this site's policy.metrics lets no " + PolicyChecks.LOSS + " leave");
+          "this site's policy.metrics lets no " + MetricNames.LOSS + " leave");
     }
     control.progress(0, terms.plan().evaluationExamples());
     if (terms.privacy() != null) {
@@ -302,7 +303,7 @@ public final class ClientTraining {
     if (evaluation.exampleCount() < 1) {
       throw new TaskRefusedException("this site has no validation data to evaluate a model on");
     }
-    return PolicyChecks.lets(datasets.policyFor(job), PolicyChecks.SCORES)
+    return PolicyChecks.lets(datasets.policyFor(job), MetricNames.SCORES)
         ? evaluation
         : new LocalEvaluation(
             evaluation.lossTotal(),

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 /** The back end and the precision that a site's file chooses, or their defaults. */
 @NullMarked
 public final class ComputeChoices {
+  public static final int MAX_THREADS = 256;
+
   private ComputeChoices() {}
 
   public static BackendKind backend(@Nullable String backend) {

@@ -5,7 +5,6 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.data.DataSource;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import java.util.Collections;
@@ -22,11 +21,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The data sets that a site offers, each with the policy that holds for it.
  *
- * @param byName the default data set has the name {@link #DEFAULT}
+ * @param byName the default data set has the name {@link DatasetNames#DEFAULT}
  */
 @NullMarked
 public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
-  public static final String DEFAULT = "";
 
   /**
    * One data set.
@@ -43,13 +41,13 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
 
   /** Those of a site whose trainer brings its one data set. */
   public static SiteDatasets single(SitePolicy policy) {
-    return new SiteDatasets(policy, Map.of(DEFAULT, new Entry(policy, null, null)));
+    return new SiteDatasets(policy, Map.of(DatasetNames.DEFAULT, new Entry(policy, null, null)));
   }
 
   public static SiteDatasets of(SiteConfig site) {
     Map<String, Entry> all = new TreeMap<>();
     if (site.data() != null || !site.trainers().isEmpty() || site.datasets().isEmpty()) {
-      all.put(DEFAULT, new Entry(site.policy(), site.data(), null));
+      all.put(DatasetNames.DEFAULT, new Entry(site.policy(), site.data(), null));
     }
     site.datasets()
         .forEach(
@@ -63,60 +61,23 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
     return new SiteDatasets(site.policy(), all);
   }
 
-  /**
-   * The site as a job on one data set finds it: {@code data}, {@code policy} and {@code trainers}
-   * are those of that data set.
-   *
-   * @throws UserErrorException if there is none of that name; its words are for the site's own eyes
-   */
-  public static SiteConfig view(SiteConfig site, String name) {
-    Entry entry = of(site).byName.get(name);
-    if (entry == null) {
-      throw UserErrorException.refused(
-          "%s: its file has %s"
-              .formatted(
-                  lackOf(name),
-                  site.datasets().isEmpty()
-                      ? "no datasets"
-                      : "the datasets " + String.join(", ", site.datasets().keySet())));
-    }
-    SiteConfig.Dataset dataset = site.datasets().get(name);
-    if (dataset == null) {
-      return site;
-    }
-    Map<String, Object> keys = Kinds.parameters(site);
-    keys.put("data", dataset.data());
-    keys.put("policy", entry.policy());
-    keys.put("trainers", dataset.trainers());
-    return created(keys, dataset.data());
-  }
-
   /** The site without its other data sets, so that they are not read, and may be broken. */
   public static SiteConfig only(SiteConfig site, String name) {
-    SiteConfig view = view(site, name);
+    SiteConfig view = site.forDataset(name);
     Map<String, Object> keys = Kinds.parameters(view);
     SiteConfig.Dataset dataset = site.datasets().get(name);
     keys.put("datasets", dataset == null ? Map.of() : Map.of(name, dataset));
     if (dataset != null) {
       keys.keySet().removeAll(Set.of("data", "trainers"));
     }
-    return created(keys, view.data());
-  }
-
-  private static SiteConfig created(Map<String, Object> keys, @Nullable DataSource data) {
-    if (data == null) {
+    if (view.data() == null) {
       keys.remove("engine"); // trainers bring their own
     }
     return Kinds.create(SiteConfig.class, keys);
   }
 
-  /** Where a data set stands in the site's file. */
-  public static String keyOf(String name) {
-    return name.equals(DEFAULT) ? "data" : "datasets." + name;
-  }
-
   public boolean hasNamed() {
-    return !byName.keySet().equals(Set.of(DEFAULT));
+    return !byName.keySet().equals(Set.of(DatasetNames.DEFAULT));
   }
 
   /** Those whose names and columns the coordinator may know. */
@@ -127,7 +88,7 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
   }
 
   public static String nameIn(JobSpec job) {
-    return Objects.requireNonNullElse(job.dataset(), DEFAULT);
+    return Objects.requireNonNullElse(job.dataset(), DatasetNames.DEFAULT);
   }
 
   private Optional<Entry> entryFor(JobSpec job) {
@@ -170,16 +131,10 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
     }
     String names =
         listed().keySet().stream()
-            .filter(name -> !name.equals(DEFAULT))
+            .filter(name -> !name.equals(DatasetNames.DEFAULT))
             .collect(Collectors.joining(", "));
     return Optional.of(
-        lackOf(nameIn(job))
+        DatasetNames.lackOf(nameIn(job))
             + (names.isEmpty() ? ": ask the site which it has" : ": it lists " + names));
-  }
-
-  public static String lackOf(String name) {
-    return name.equals(DEFAULT)
-        ? "this site has no default data set, so one must be named"
-        : "this site has no data set named " + name;
   }
 }

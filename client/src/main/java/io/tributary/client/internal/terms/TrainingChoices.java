@@ -12,15 +12,14 @@ import io.tributary.common.job.JobSpec;
 /** Applies a site's {@link SiteTraining} to a job and to the machine. */
 public final class TrainingChoices {
 
-  public static final int MAX_THREADS = 256;
-
   private TrainingChoices() {}
 
   /** The stated number of threads, or as many as there are cores: of its container, if in one. */
   public static int threadsOrAllCores(SiteTraining training) {
     return training.threads() == null
         ? Math.min(
-            MAX_THREADS, ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()))
+            ComputeChoices.MAX_THREADS,
+            ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()))
         : training.threads();
   }
 

@@ -1,6 +1,5 @@
 package io.tributary.client.internal.terms;
 
-import io.tributary.client.UpdateExplanation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;
@@ -19,7 +18,7 @@ import java.util.stream.Collectors;
 
 /**
  * What one update of a job consists of at this site: the single source of both what {@code
- * ClientTraining} sends and what {@link UpdateExplanation} says, so that the two cannot differ.
+ * ClientTraining} sends and what {@code UpdateExplanation} says, so that the two cannot differ.
  *
  * @param job as this site has chosen to do it
  * @param plan how much work it is on this site's data

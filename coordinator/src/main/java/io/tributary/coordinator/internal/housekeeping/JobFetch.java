@@ -9,7 +9,6 @@ import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.JobDetails;
-import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.RoundRecord;
@@ -21,6 +20,7 @@ import java.security.MessageDigest;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Makes a directory with a job's model or result. It appears whole and checked, or not at all. */
 public final class JobFetch {
@@ -32,25 +32,27 @@ public final class JobFetch {
 
   private static final int TRIES_OF_A_PIECE = 3;
 
-  private final JobReader jobs;
+  private final Supplier<JobDetails> current;
   private final Function<JobView, ModelSource> sources;
   private final BiConsumer<Long, Long> progress;
   private long done;
 
-  /** See {@link JobReader#fetch}. */
+  /** Asks {@code current} again after a failure, since a running job replaces its model. */
   public JobFetch(
-      JobReader jobs, Function<JobView, ModelSource> sources, BiConsumer<Long, Long> progress) {
-    this.jobs = jobs;
+      Supplier<JobDetails> current,
+      Function<JobView, ModelSource> sources,
+      BiConsumer<Long, Long> progress) {
+    this.current = current;
     this.sources = sources;
     this.progress = progress;
   }
 
   /** Returns the job as it stood. */
-  public JobView into(Path out, String name) throws IOException {
+  public JobView into(Path out, JobSpec spec, Supplier<JobResult> analysis) throws IOException {
     NewTarget.requireFreeDirectory(out);
-    JobDetails details = jobs.job(name);
+    JobDetails details = current.get();
     JobView job = details.job();
-    JobSpec spec = jobs.spec(name);
+
     if ((spec.asksStatistics() || spec.analysis() != null) && !job.state().equals("completed")) {
       throw UserErrorException.refused(
           "job %s is %s, and only a completed one has a result: see `tributary job show %1$s`"
@@ -63,7 +65,7 @@ public final class JobFetch {
             RoundRecord.HeldOut found = statistics(details);
             writeResult(unfinished, found.statistics(), found.statisticsText());
           } else if (spec.analysis() != null) {
-            JobResult result = jobs.result(name);
+            JobResult result = analysis.get();
             writeResult(unfinished, result.analysis(), result.text());
             boolean unusedAllowed = copyModel(job, unfinished);
           } else if (!copyModel(job, unfinished)) {
@@ -117,7 +119,7 @@ public final class JobFetch {
       return !parts.isEmpty();
     } catch (UserErrorException e) {
       if (job.modelDigest() != null
-          && !job.modelDigest().equals(jobs.job(job.job()).job().modelDigest())) {
+          && !job.modelDigest().equals(current.get().job().modelDigest())) {
         throw UserErrorException.refused(
             "job %s has replaced its checkpoint meanwhile: wait for its end, or run `tributary job pause %1$s` first"
                 .formatted(job.job()),

@@ -16,7 +16,6 @@ import io.tributary.common.wire.WireServer;
 import io.tributary.common.wire.v1.CertificateAnswer;
 import io.tributary.common.wire.v1.CertificateRequest;
 import io.tributary.common.wire.v1.RefusalCode;
-import io.tributary.coordinator.CoordinatorServer;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
@@ -46,6 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertificateDesk implements Registrar, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateDesk.class);
+  private static final long STOP_TIMEOUT_MILLIS = 10_000;
 
   /** How often the register is asked for new revocations. */
   private static final long WATCH_MILLIS = 200;
@@ -277,8 +277,7 @@ public final class CertificateDesk implements Registrar, AutoCloseable {
     try {
       for (ExecutorService each : List.of(watching, signing)) {
         each.shutdown();
-        var unused =
-            each.awaitTermination(CoordinatorServer.STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = each.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
