@@ -837,6 +837,11 @@ class Run:
         return f"<Run {_line(self.rounds[-1]) if self.rounds else 'without rounds'}  model {str(self.digest)[:12]}>"
 
 
+def _state(job):
+    """Returns a job's state for people. To programs, a waiting job is running."""
+    return "waiting" if job.get("state") == "running" and job.get("waitsForSites") else job.get("state", "completed")
+
+
 class Federation:
     """A running coordinator.
 
@@ -975,7 +980,9 @@ class Federation:
                     seen += 1
                     if not quiet and record["outcome"] != "aborted":
                         print(_line(_row(record, {})), flush=True)
-                news = status.get("reason") or ("waits for sites" if "waiting" in status else state)
+                news = status.get("reason") or state
+                if _state(about["job"]) == "waiting" or "waiting" in status:  # an older coordinator has only that
+                    news = f"waiting ({status.get('reason') or 'waits for sites'})"
             except Error as failure:
                 if not failure.__cause__ or heard is None or time.monotonic() - heard > _AWAY_SECONDS:
                     raise

@@ -34,7 +34,7 @@ def log_to_mlflow(result: _core.Run | Sweep, experiment: str | None = None, name
     if not isinstance(result, (_core.Run, Sweep)):
         raise _core.Error(f"the result is {result!r:.80}: give what simulate, sweep or federation.results returns")
     if isinstance(result, _core.Run):
-        state = getattr(result, "summary", {}).get("state", "completed")
+        state = _core._state(getattr(result, "summary", {}))
         if state not in ("completed", "stopped") or not result.rounds:
             raise _core.Error(f"the job is {state}, and has no finished model: log what federation.follow returns")
     try:

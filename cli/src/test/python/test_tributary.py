@@ -1,6 +1,8 @@
 """Tests of examples/python/tributary.py against the real command. PythonIT runs each class."""
 
 import argparse
+import contextlib
+import io
 import os
 import re
 import signal
@@ -10,6 +12,7 @@ import tempfile
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import numpy as np
 
@@ -62,6 +65,17 @@ class Case(unittest.TestCase):
 
 
 class Quick(Case):
+    def test_follow_calls_a_waiting_job_waiting(self):
+        federation = mock.Mock(**{"_records.return_value": []})
+        federation._ask.side_effect = [
+            {"job": {"state": "running", "waitsForSites": True}, "status": {"reason": "waits for south"}},
+            {"job": {"state": "running"}, "status": {}},
+            {"job": {"state": "failed", "waitsForSites": True}, "status": {"reason": "too few sites"}},
+        ]
+        with mock.patch("time.sleep"), contextlib.redirect_stdout(io.StringIO()) as said:
+            self.assertRaisesRegex(tributary.Error, "failed: too few", tributary.Federation.follow, federation, "j")
+        self.assertEqual(said.getvalue(), "job j: waiting (waits for south)\njob j: running\n")
+
     def test_the_one_file_says_what_needs_the_package(self):
         with self.assertRaisesRegex(tributary.Error, "aggregate= needs the installed package"):
             simulate(aggregate=max)

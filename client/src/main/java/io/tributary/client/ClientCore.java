@@ -19,6 +19,7 @@ import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
@@ -463,8 +464,8 @@ public final class ClientCore {
     consent.ended(
         farewell.getRunId(),
         farewell.getCompleted()
-            ? "completed"
-            : farewell.getReason().startsWith("stopped") ? "stopped" : "failed",
+            ? ShownState.COMPLETED
+            : farewell.getReason().startsWith("stopped") ? ShownState.STOPPED : ShownState.FAILED,
         farewell.getReason(),
         farewell.getMayResume());
     if (!farewell.getMayResume()) {

@@ -1,9 +1,11 @@
 package io.tributary.coordinator;
 
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.coordinator.internal.reports.JobReport;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.store.HomeLedger;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -25,6 +27,19 @@ public final class JobSheet {
       Path home, Path root, String name, Map<String, Cell> about, Path html, boolean replace) {
     X509Certificate trusted = TlsMaterial.loadRoot(root);
     return HomeLedger.read(
-        home, ledger -> new JobReport(home, ledger, name, trusted).write(about, html, replace));
+        home,
+        ledger ->
+            new JobReport(home, ledger, name, trusted, stored -> live(home, stored))
+                .write(about, html, replace));
+  }
+
+  private static JobView live(Path home, JobView stored) {
+    try {
+      JobView live = JobReader.of(home).job(stored.job()).job();
+      // If the job has ended meanwhile, the rounds that were read are not all of them.
+      return JobViews.state(live).isEnded() ? stored : live;
+    } catch (UserErrorException noAnswer) {
+      return stored; // a report needs only the ledger
+    }
   }
 }

@@ -23,8 +23,8 @@ import java.util.Map;
  * @param submittedBy who submitted it; absent if that is not known
  * @param sites the sites that have accepted it; once it has ended, those that took part
  * @param missingSites its other sites, each with the reason; absent if there are none
- * @param waitsForSites true if it has stepped aside until its sites are back, or has ended for lack
- *     of them and can be resumed; else absent
+ * @param waitsForSites true if it waits for sites or for an older job, or has ended for lack of
+ *     sites and can be resumed; else absent
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobView(

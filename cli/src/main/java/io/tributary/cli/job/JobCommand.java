@@ -11,6 +11,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.store.Json;
 import io.tributary.common.wire.SiteCheck;
@@ -73,7 +74,7 @@ final class JobCommand extends Noun {
     /** Prints where a job stands, and then its result or what qualifies its scores. */
     final int show(Object answer, JobStatus status, BiConsumer<PrintWriter, JobSpec> text) {
       JobSpec spec = jobs().spec(status.job());
-      boolean completed = status.state().equals("completed");
+      boolean completed = ShownState.of(status.state()) == ShownState.COMPLETED;
       Optional<JobResult> result =
           completed
                   && spec.analysis() != null
@@ -138,7 +139,7 @@ final class JobCommand extends Noun {
           new JobWatch(() -> jobs().job(name), () -> !(jobs() instanceof AdminClient), err())
               .await(timeout);
       LiveLine.finish();
-      JobWatch.Ending ending = JobWatch.Ending.of(job.job());
+
       try {
         show(job);
       } catch (UserErrorException e) {
@@ -146,7 +147,7 @@ final class JobCommand extends Noun {
         err().println("tributary: " + OneLine.ofEach(e.getMessage()));
         output.print(job, out -> JobTexts.line(out, job.job()));
       }
-      return ending.exitCode;
+      return JobWatch.exitCode(job.job());
     }
 
     final JobSpec read(Path job) {
@@ -329,8 +330,12 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      JobStatus status = name == null ? jobs().status() : jobs().job(name).status();
-      return show(status, status, (out, spec) -> JobTexts.status(out, status, spec.objective()));
+      JobDetails job = jobs().job(name == null ? jobs().status().job() : name);
+      JobStatus status = job.status();
+      return show(
+          status,
+          status,
+          (out, spec) -> JobTexts.status(out, job, spec.objective(), status.modelDigest()));
     }
   }
 

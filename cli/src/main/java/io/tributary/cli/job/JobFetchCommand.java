@@ -4,12 +4,14 @@ import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.housekeeping.JobFetch;
+import io.tributary.coordinator.internal.views.JobViews;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,10 +85,10 @@ final class JobFetchCommand extends JobCommand.OneJob {
           "warning: no round was completed, so this job has not trained the model at all.");
       return;
     }
-    if (!job.state().equals("completed")) {
+    if (JobViews.state(job) != ShownState.COMPLETED) {
       text.println(
           "The job is "
-              + job.state()
+              + JobViews.stateName(job)
               + ", so this is its newest checkpoint."
               + (spec.keep() == JobSpec.Keep.BEST
                   ? " It may not be the best: only a completed job follows keep: best."

@@ -4,10 +4,12 @@ import io.tributary.cli.progress.JobLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -28,7 +30,7 @@ final class JobTexts {
         Locale.ROOT,
         "job %s: %s%s, %s rounds%n",
         job.job(),
-        job.state(),
+        JobViews.stateName(job),
         job.reason() == null ? "" : " (" + job.reason() + ")",
         job.progress());
   }
@@ -41,7 +43,7 @@ final class JobTexts {
           Locale.ROOT,
           "%-24s %-10s %11s  %-24s %s%n",
           job.job(),
-          job.state(),
+          JobViews.stateName(job),
           job.progress(),
           job.submittedAt(),
           job.reason() == null ? "" : job.reason());
@@ -62,7 +64,7 @@ final class JobTexts {
     } else if (job.modelDigest() != null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
-    status(out, details.status(), objective, job.modelDigest());
+    status(out, details, objective, job.modelDigest());
     missing(out, job);
   }
 
@@ -70,10 +72,12 @@ final class JobTexts {
   static void missing(PrintWriter out, JobView job) {
     // A job that has failed for lack of sites names them in its reason.
     if (job.missingSites() != null
-        && !(job.state().equals("failed") && job.waitsForSites() != null)) {
+        && !(JobViews.state(job) == ShownState.FAILED && job.waitsForSites() != null)) {
       out.printf(
           "%n%s%n",
-          job.state().equals("completed") ? "Sites that took no part:" : "Missing sites:");
+          JobViews.state(job) == ShownState.COMPLETED
+              ? "Sites that took no part:"
+              : "Missing sites:");
       job.missingSites().forEach((site, why) -> out.printf("  %s: %s%n", site, OneLine.of(why)));
     }
   }
@@ -90,23 +94,20 @@ final class JobTexts {
     }
   }
 
-  /** A job's rounds, sites and losses. */
-  static void status(PrintWriter out, JobStatus status, Objective objective) {
-    status(out, status, objective, status.modelDigest());
-  }
-
-  private static void status(
-      PrintWriter out, JobStatus status, Objective objective, String modelDigest) {
+  /** Prints a job's rounds, sites and losses, and the scores of one model at every site. */
+  static void status(PrintWriter out, JobDetails job, Objective objective, String modelDigest) {
+    JobStatus status = job.status();
+    boolean waits = JobViews.state(job.job()) == ShownState.WAITING;
     out.printf(
         Locale.ROOT,
         "job %s: %s%s, round %d of %s%d%s, %.0f s%n",
         status.job(),
-        status.state(),
+        waits ? ShownState.WAITING : status.state(),
         status.reason() == null ? "" : " (" + status.reason() + ")",
         status.round(),
         objective == Objective.ANALYSIS ? "at most " : "",
         status.rounds(),
-        status.phase() == null ? "" : " (" + status.phase() + ")",
+        waits || status.phase() == null ? "" : " (" + status.phase() + ")",
         status.seconds());
     if (status.waiting() != null) {
       out.println("it " + JobLine.waits(status.waiting()));

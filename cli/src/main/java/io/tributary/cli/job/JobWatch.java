@@ -6,8 +6,10 @@ import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -20,7 +22,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Follows a job until it no longer goes on by itself, through restarts of its coordinator. */
@@ -30,28 +31,6 @@ final class JobWatch {
 
   static final String EXIT_CODES =
       "Exit codes after waiting: 0 completed, 1 failed, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
-
-  /** Why the waiting has ended. */
-  enum Ending {
-    COMPLETED(0),
-    FAILED(1),
-    STOPPED(4),
-    PAUSED(5),
-    UNFINISHED(6);
-
-    final int exitCode;
-
-    Ending(int exitCode) {
-      this.exitCode = exitCode;
-    }
-
-    static Ending of(JobView job) {
-      return Stream.of(values())
-          .filter(ending -> ending.name().equalsIgnoreCase(job.state()))
-          .findFirst()
-          .orElse(UNFINISHED);
-    }
-  }
 
   private final Supplier<JobDetails> coordinator;
   private final BooleanSupplier homeIsEmpty;
@@ -83,6 +62,16 @@ final class JobWatch {
     this.pause = pause;
   }
 
+  static int exitCode(JobView job) {
+    return switch (JobViews.state(job)) {
+      case COMPLETED -> 0;
+      case FAILED -> 1;
+      case STOPPED -> 4;
+      case PAUSED -> 5;
+      default -> 6;
+    };
+  }
+
   /** Returns the job as it was last seen. */
   JobDetails await(@Nullable Duration timeout) {
     long begun = nanoTime.getAsLong();
@@ -93,7 +82,7 @@ final class JobWatch {
     String silence = null;
     while (true) {
       tellNews(job.status());
-      if (Ending.of(job.job()) != Ending.UNFINISHED) {
+      if (JobViews.state(job.job()).isAtRest()) {
         return job;
       }
       if (silence == null && homeIsEmpty.getAsBoolean()) {
@@ -127,9 +116,11 @@ final class JobWatch {
   }
 
   private String state(JobDetails job) {
-    return job.job().state().equals("queued")
-        ? "queued behind other jobs"
-        : line.text(job.status());
+    return switch (JobViews.state(job.job())) {
+      case QUEUED -> "queued behind other jobs";
+      case WAITING -> ShownState.WAITING + ": " + line.text(job.status());
+      default -> line.text(job.status());
+    };
   }
 
   /** Prints each round once, and why a site takes no part. */

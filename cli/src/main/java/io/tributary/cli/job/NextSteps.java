@@ -4,6 +4,7 @@ import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
@@ -41,7 +42,7 @@ public final class NextSteps {
     String command = command();
     words(job, summary, coordinator).forEach(line -> out.println("  " + command + " " + line));
     String config = " --config " + word(coordinator.toString());
-    if (summary.outcome().equals("suspended")) {
+    if (ShownState.of(summary.outcome()) == ShownState.SUSPENDED) {
       out.println("The job goes on by itself when the coordinator is started again:");
       out.printf("  %s coordinator start%s%n", command, config);
     } else if (summary.modelDirectory() != null) {
@@ -56,14 +57,14 @@ public final class NextSteps {
   public static void afterAnalysis(PrintWriter out, JobSummary summary, Path coordinator) {
     String name = word(summary.job());
     List<String> verbs =
-        switch (summary.outcome()) {
-          case "completed" ->
+        switch (ShownState.of(summary.outcome())) {
+          case COMPLETED ->
               List.of(
                   "job report " + name + " --out " + name + ".html",
                   "job show " + name + " --output json",
                   "log verify");
-          case "suspended" -> List.of("coordinator start");
-          case "paused" -> List.of("coordinator start", "job resume " + name);
+          case SUSPENDED -> List.of("coordinator start");
+          case PAUSED -> List.of("coordinator start", "job resume " + name);
           default -> List.of("job show " + name);
         };
     out.println("What next:");

@@ -1,5 +1,6 @@
 package io.tributary.cli.progress;
 
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.JobStatus;
@@ -15,7 +16,6 @@ import java.util.function.LongSupplier;
 
 /** Says where a job stands: round, step of how many, who is at work, and how long still. */
 public final class JobLine {
-  private static final Set<String> OPEN = Set.of("starting", "training", "evaluating");
 
   /** Sites that have no part in the step, or none any more. */
   private static final Set<String> OUT = Set.of("idle", "refused", "late", "dropped");
@@ -71,7 +71,7 @@ public final class JobLine {
       heardNanos = nanoTime.getAsLong();
     }
     long heard = TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - heardNanos);
-    Optional<JobStatus> open = status.filter(job -> OPEN.contains(job.state()));
+    Optional<JobStatus> open = status.filter(job -> ShownState.of(job.state()).isUnderWay());
     return new Activity(
         open.map(this::text).orElseGet(() -> "waiting for jobs, " + connected(there.sites(), 0)),
         open.filter(job -> !atWork(job).isEmpty()).isPresent(),
@@ -144,7 +144,7 @@ public final class JobLine {
       phase = now;
       counted.clear();
     }
-    boolean judging = status.state().equals("evaluating");
+    boolean judging = ShownState.of(status.state()) == ShownState.EVALUATING;
     String step = judging ? "evaluating" : "training";
     long done = 0;
     long total = 0;

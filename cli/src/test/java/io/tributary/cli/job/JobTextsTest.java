@@ -3,6 +3,8 @@ package io.tributary.cli.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.job.Objective;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -51,7 +53,12 @@ class JobTextsTest {
             1,
             null);
     StringWriter text = new StringWriter();
-    JobTexts.status(new PrintWriter(text, true), status, Objective.LANGUAGE_MODEL);
+    JobView view = new JobView(status.job(), "run", status.state(), null, 0, 1, null, null, "");
+    JobTexts.status(
+        new PrintWriter(text, true),
+        new JobDetails(view, status),
+        Objective.LANGUAGE_MODEL,
+        status.modelDigest());
     assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");
   }
 }

@@ -52,7 +52,7 @@ class JobWatchTest {
             new PrintWriter(said),
             () -> TimeUnit.SECONDS.toNanos(second),
             () -> second++);
-    return JobWatch.Ending.of(watch.await(timeout).job()).exitCode;
+    return JobWatch.exitCode(watch.await(timeout).job());
   }
 
   @Test
@@ -82,5 +82,12 @@ class JobWatchTest {
   void waitsInTheQueueUntilTheTimeout() {
     assertThat(exitCode(Duration.ofHours(1), () -> "queued")).isEqualTo(6);
     assertThat(second).isEqualTo(3600);
+  }
+
+  @Test
+  void aStateOfANewerCoordinatorIsPrintedAsItCameAndEndsNoWait() {
+    JobTexts.line(new PrintWriter(said), job("migrating").job());
+    assertThat(said.toString()).startsWith("job j: migrating,");
+    assertThat(exitCode(null, () -> second < 3 ? "migrating" : "paused")).isEqualTo(5);
   }
 }

@@ -7,6 +7,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.store.CrashMoment;
@@ -42,7 +43,6 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -113,7 +113,7 @@ public final class JobRunner {
   private SiteChooser chooser = base -> Optional.empty();
 
   // ---- what people are told ----
-  private String state = "starting";
+  private ShownState state = ShownState.STARTING;
   private String reason;
   private int round;
   private Optional<ModelReference> head = Optional.empty();
@@ -202,7 +202,7 @@ public final class JobRunner {
     JobRow row = context.ledger().job(context.runId()).orElse(context.job());
     if (row.state().isEnded()) {
       isAnswering = true;
-      leave(row.state().name().toLowerCase(Locale.ROOT), row.reason());
+      leave(row.state().shown(), row.reason());
       return;
     }
     Optional<ModelRow> published = context.ledger().head(context.runId());
@@ -271,6 +271,14 @@ public final class JobRunner {
         && open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering;
   }
 
+  /** Whether the job's next step cannot begin until more sites are there. */
+  public boolean awaitsSites() {
+    return !isHalted()
+        && (cancelGathering != null
+            || open.flatMap(Phase::waiting).isPresent()
+            || open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering);
+  }
+
   /** Returns the sites that the open round needs, or else the next one. */
   public SiteNeed need() {
     if (isHalted() || (open.isEmpty() && cancelGathering == null)) {
@@ -329,7 +337,7 @@ public final class JobRunner {
 
   /** Who is absent, and why, for people. */
   public Optional<String> absence() {
-    return absent.isEmpty() || isHalted() || state.equals("starting")
+    return absent.isEmpty() || isHalted() || state == ShownState.STARTING
         ? Optional.empty()
         : Optional.of(OneLine.of("goes on without " + absentSites()));
   }
@@ -478,7 +486,7 @@ public final class JobRunner {
     if (!done.isDone()) {
       open.ifPresent(Phase::suspend);
       isAnswering = false; // "not open" would make sites drop what the next start still takes
-      leave("suspended", why);
+      leave(ShownState.SUSPENDED, why);
     }
   }
 
@@ -496,7 +504,7 @@ public final class JobRunner {
     try {
       open.ifPresent(Phase::abandon);
       isAnswering = false;
-      leave("suspended", why);
+      leave(ShownState.SUSPENDED, why);
     } catch (RuntimeException | Error e) {
       LOG.error("job={} could not end in order", context.runId(), e);
       boolean unusedFirst = done.completeExceptionally(e);
@@ -737,7 +745,7 @@ public final class JobRunner {
 
   private void evaluate(
       EvaluationPlan plan, ModelReference model, Consumer<EvaluationState.Finished> then) {
-    state = "evaluating";
+    state = ShownState.EVALUATING;
     open(
         new EvaluationDriver(
             context,
@@ -815,7 +823,7 @@ public final class JobRunner {
       end(JobState.FAILED, e.getMessage());
       return;
     }
-    state = "training";
+    state = ShownState.TRAINING;
     Optional<Set<SiteName>> chosen = chooser.choose(base);
     RoundRules stated = context.spec().round();
     RoundRules rules = chosen.map(sites -> forCohort(stated, sites.size())).orElse(stated);
@@ -999,7 +1007,7 @@ public final class JobRunner {
   private void halted() {
     Halt wanted = halt.orElseThrow();
     if (wanted.isPause()) {
-      leave("paused", wanted.reason());
+      leave(ShownState.PAUSED, wanted.reason());
     } else {
       end(JobState.STOPPED, wanted.reason());
     }
@@ -1012,11 +1020,11 @@ public final class JobRunner {
     }
     String why = PendingWork.reason(failure);
     if (failure instanceof UserErrorException refused) {
-      state = "failed";
+      state = ShownState.FAILED;
       reason = why;
       boolean unusedFirst = done.completeExceptionally(refused);
     } else {
-      leave("suspended", "the job cannot be taken up: " + why);
+      leave(ShownState.SUSPENDED, "the job cannot be taken up: " + why);
     }
   }
 
@@ -1037,12 +1045,12 @@ public final class JobRunner {
           .gateway()
           .broadcast(LedgerAnswers.jobEnded(context.job().in(outcome, told), history.best()));
     } finally { // a caller waits for the end, whatever became of the message
-      leave(outcome.name().toLowerCase(Locale.ROOT), why);
+      leave(outcome.shown(), why);
     }
   }
 
   /** This runner's part is over. */
-  private void leave(String outcome, String why) {
+  private void leave(ShownState outcome, String why) {
     state = outcome;
     context.gateway().needChanged();
     reason = why == null || why.isEmpty() ? null : why;
@@ -1063,12 +1071,12 @@ public final class JobRunner {
     Optional<ModelRow> published =
         head.map(model -> new ModelRow(model.round(), model.digest(), Optional.empty()))
             .or(() -> context.ledger().head(context.runId()));
-    boolean completed = state.equals("completed");
+    boolean completed = state == ShownState.COMPLETED;
     Optional<RoundRecord> kept = history.best().kept(completed);
     Optional<RoundRecord.HeldOut> heldOut = kept.map(RoundRecord::heldOut);
     return new JobSummary(
         context.job().name(),
-        state,
+        state.toString(),
         reason == null ? heldOut.map(RoundRecord.HeldOut::whyNoLoss).orElse(null) : reason,
         published.map(ModelRow::round).orElse(0),
         history.initialLoss(),
@@ -1092,7 +1100,7 @@ public final class JobRunner {
     boolean gathering = cancelGathering != null && !isHalted();
     return new JobStatus(
         context.job().name(),
-        state,
+        state.toString(),
         gathering
             ? "waits for its members " + missingMembers()
             : roundDriver()

@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ShownState;
 
 /**
  * How a job ended: what the coordinator process prints last.
@@ -46,7 +47,7 @@ public record JobSummary(
   /** Whether all rounds were committed. */
   @com.fasterxml.jackson.annotation.JsonIgnore
   public boolean isCompleted() {
-    return outcome.equals("completed");
+    return ShownState.of(outcome) == ShownState.COMPLETED;
   }
 
   /** Without scores and remark. */

@@ -2,6 +2,7 @@ package io.tributary.coordinator.ledger;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.wire.Digest;
 import java.time.Instant;
 
@@ -73,7 +74,7 @@ public record JobRow(
   }
 
   /** Returns the state that people and sites are told. */
-  public JobState shownState() {
-    return isStranded() ? JobState.FAILED : state;
+  public ShownState shownState() {
+    return isStranded() ? ShownState.FAILED : state.shown();
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.ledger;
 
+import io.tributary.common.job.internal.ShownState;
 import java.util.Set;
 
 /** Where a job stands in the coordinator's life. */
@@ -25,6 +26,10 @@ public enum JobState {
 
   /** The others. */
   public static final Set<JobState> LIVE = Set.of(QUEUED, RUNNING, PAUSED);
+
+  public ShownState shown() {
+    return ShownState.valueOf(name());
+  }
 
   /** Whether nothing can happen to it any more. */
   public boolean isEnded() {

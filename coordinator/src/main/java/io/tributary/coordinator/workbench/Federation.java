@@ -1,6 +1,7 @@
 package io.tributary.coordinator.workbench;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -18,7 +19,7 @@ public interface Federation {
    * @param round how many are committed
    * @param models its model directory, if it has one
    */
-  record Job(JobSpec spec, String state, int round, @Nullable String models) {}
+  record Job(JobSpec spec, ShownState state, int round, @Nullable String models) {}
 
   /** The job of a name. */
   Job job(String name);

@@ -3,6 +3,7 @@ package io.tributary.coordinator.workbench;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
@@ -11,7 +12,6 @@ import io.tributary.common.model.TuningRules;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record Outputs(List<Offer> downloads, @Nullable Trial trial, @Nullable String note) {
-  private static final Set<String> AT_REST = Set.of("completed", "paused", "stopped", "failed");
+
   private static final List<Offer> REPORTS =
       List.of(
           new Offer(
@@ -36,7 +36,7 @@ record Outputs(List<Offer> downloads, @Nullable Trial trial, @Nullable String no
 
   static Outputs of(Federation.Job job, boolean readsTexts) {
     JobSpec spec = job.spec();
-    if (!AT_REST.contains(job.state()) || (job.round() == 0 && !job.state().equals("completed"))) {
+    if (!job.state().isAtRest() || (job.round() == 0 && job.state() != ShownState.COMPLETED)) {
       return new Outputs(List.of(), null, null);
     }
     if (job.models() == null || spec.asksStatistics()) {

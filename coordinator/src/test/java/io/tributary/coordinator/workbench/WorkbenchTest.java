@@ -11,6 +11,7 @@ import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Routes;
 import io.tributary.common.store.Json;
@@ -46,7 +47,7 @@ class WorkbenchTest {
 
     @Override
     public Federation.Job job(String name) {
-      return new Federation.Job(WRITER, name, 1, "models");
+      return new Federation.Job(WRITER, ShownState.of(name), 1, "models");
     }
   }
 

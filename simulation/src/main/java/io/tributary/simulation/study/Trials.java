@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.job.RoundRecord;
@@ -54,7 +55,7 @@ public record Trials(String name, List<Trial> runs) {
       try (MappingIterator<JsonNode> lines =
           JSON.readerFor(JsonNode.class).readValues(file.resolveSibling("rounds.jsonl").toFile())) {
         JsonNode result = JSON.readTree(file.toFile());
-        boolean completed = result.path("outcome").asText().equals("completed");
+        boolean completed = ShownState.of(result.path("outcome").asText()) == ShownState.COMPLETED;
         String digest = result.path("modelDigest").asText();
         Map<Score, Double> scores = new EnumMap<>(Score.class);
         Map<Score, NavigableMap<Integer, Double>> curves = new EnumMap<>(Score.class);

@@ -12,6 +12,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.model.BaseFiles;
@@ -193,8 +194,7 @@ public final class Simulation {
       lines.forEach(audience::round);
       if (known.isPresent() && known.get().state().isEnded()) {
         JobRow run = known.get();
-        String outcome = run.state().name().toLowerCase(java.util.Locale.ROOT);
-        return result(outcome, run.reason().isEmpty() ? null : run.reason(), null, 0);
+        return result(run.shownState(), run.reason().isEmpty() ? null : run.reason(), null, 0);
       }
       if (known.isEmpty() && options.initialWeights() != null) {
         ImportedModels.of(home.path()).take(new ModelDirectory(options.initialWeights()));
@@ -328,7 +328,7 @@ public final class Simulation {
     try {
       JobSummary summary = ended.join();
       return result(
-          summary.outcome(),
+          ShownState.of(summary.outcome()),
           summary.reason(),
           summary.peakResidentBytes(),
           driver.map(ClusterDriver::trainingNanos).orElseGet(workers::trainingNanos));
@@ -409,16 +409,16 @@ public final class Simulation {
   }
 
   private SimulationResult result(
-      String outcome, String reason, Long peakResidentBytes, long trainingNanos) {
+      ShownState outcome, String reason, Long peakResidentBytes, long trainingNanos) {
     double wall = (System.nanoTime() - startNanos) / NANOS;
     double training = trainingNanos / NANOS;
     int workers = driver.isPresent() ? cluster.orElseThrow().slots() : options.workers();
-    boolean completed = outcome.equals("completed");
+    boolean completed = outcome == ShownState.COMPLETED;
     RoundRecord last = best.kept(completed).orElse(null);
     int committed = (int) lines.stream().filter(line -> line.outcome().equals("committed")).count();
     return new SimulationResult(
         job.name(),
-        outcome,
+        outcome.toString(),
         reason,
         committed,
         options.sites(),

@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ShownState;
 import java.util.List;
 
 /**
@@ -66,6 +67,6 @@ public record SimulationResult(
   /** Whether all rounds were committed. */
   @com.fasterxml.jackson.annotation.JsonIgnore
   public boolean isCompleted() {
-    return outcome.equals("completed");
+    return ShownState.of(outcome) == ShownState.COMPLETED;
   }
 }

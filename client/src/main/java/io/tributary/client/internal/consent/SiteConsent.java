@@ -10,6 +10,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.wire.ClientMessages;
@@ -66,7 +67,7 @@ public final class SiteConsent {
   private final Map<String, AnnouncedRun> runs = new LinkedHashMap<>();
   private final Set<String> unfinished = RecentKeys.set();
 
-  private final Map<String, String> ended = RecentKeys.map(); // the state, by run
+  private final Map<String, ShownState> ended = RecentKeys.map(); // the state, by run
   private final Set<String> resumable = RecentKeys.set();
   private final Set<String> declined = RecentKeys.set();
 
@@ -108,8 +109,8 @@ public final class SiteConsent {
           "job news need a run's id and a digest, of at most %d running jobs with %d bytes in all"
               .formatted(MAX_RUNS, MAX_JOB_BYTES));
     }
-    boolean over = Set.of("completed", "failed", "stopped").contains(news.getState());
-    if (over || news.getState().equals("paused")) {
+    ShownState state = ShownState.of(news.getState());
+    if (state.isAtRest()) {
       unfinished.remove(news.getRunId());
     } else {
       unfinished.add(news.getRunId());
@@ -121,8 +122,8 @@ public final class SiteConsent {
       decide(run);
       runs.put(run.id, run);
       forgetDraftsOf(run.digest);
-    } else if (over) {
-      reportEnd(news.getRunId(), news.getState(), "");
+    } else if (state.isEnded()) {
+      reportEnd(news.getRunId(), state, "");
       try {
         if (approvals != null) {
           approvals.forgetUnread(Digest.of(news.getJobDigest().toByteArray()).hex());
@@ -158,7 +159,7 @@ public final class SiteConsent {
   /**
    * The coordinator has taken leave of a run. If it may be resumed, its final end is reported too.
    */
-  public void ended(String run, String state, String reason, boolean mayResume) {
+  public void ended(String run, ShownState state, String reason, boolean mayResume) {
     if (!TaskId.isRunId(run)) {
       return;
     }
@@ -173,11 +174,11 @@ public final class SiteConsent {
   }
 
   /** Calls a person once, however often the end is told. */
-  private void reportEnd(String run, String state, String reason) {
-    String before = ended.put(run, state);
-    if (before == null || (!before.equals(state) && resumable.remove(run))) {
+  private void reportEnd(String run, ShownState state, String reason) {
+    ShownState before = ended.put(run, state);
+    if (before == null || (before != state && resumable.remove(run))) {
       audit.event(
-          state,
+          state.toString(),
           nameOf(run),
           "Job " + nameOf(run) + ": " + state + (reason.isEmpty() ? "" : " (" + reason + ")"));
     }

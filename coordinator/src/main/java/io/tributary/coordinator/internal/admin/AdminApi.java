@@ -25,6 +25,7 @@ import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.store.HomeBases;
 import io.tributary.coordinator.store.UploadedWeights;
 import java.io.IOException;
@@ -185,7 +186,7 @@ final class AdminApi {
   }
 
   private JobViews views() {
-    return new JobViews(books.ledger(), books.home(), row -> JobViews.label(row.shownState()));
+    return new JobViews(books.ledger(), books.home(), JobRow::shownState);
   }
 
   private Answer rounds(String job, long first) {

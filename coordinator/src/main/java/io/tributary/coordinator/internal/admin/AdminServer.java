@@ -8,6 +8,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.PageServer.Answer;
@@ -151,14 +152,14 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
 
   /** The jobs that run, or else the newest. */
   private static List<JobView> watched(List<JobView> all) {
-    List<JobView> running = all.stream().filter(job -> job.state().equals("running")).toList();
+    List<JobView> running = all.stream().filter(job -> JobViews.state(job).isUnderWay()).toList();
     return running.isEmpty() ? all.subList(Math.max(0, all.size() - 1), all.size()) : running;
   }
 
   /** That of a job at rest is read from the ledger, so only once. */
   private JobStatus status(JobView job) {
     Function<JobView, JobStatus> ask = any -> PageServer.soon(jobs.show(job.job())).status();
-    if (!job.state().equals("running")) {
+    if (!JobViews.state(job).isUnderWay()) {
       return resting.computeIfAbsent(job, ask);
     }
     JobStatus first = PageServer.soon(jobs.status()); // from memory; most often the only job
@@ -170,13 +171,13 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
     List<JobView> all = PageServer.soon(jobs.list());
     SortedMap<String, Sites.LastWord> words = PageServer.soon(sites.lastWords());
     for (JobState each : JobState.values()) {
-      String state = JobViews.label(each);
+      ShownState state = each.shown();
       into.gauge(
           "jobs",
           "Jobs in each state",
-          all.stream().filter(job -> job.state().equals(state)).count(),
+          all.stream().filter(job -> ShownState.of(job.state()) == state).count(),
           "state",
-          state);
+          state.toString());
     }
     into.gauge(
         "connected.sites",
@@ -243,7 +244,9 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
                 .map(
                     job ->
                         Sheet.row(
-                            Sheet.Cell.of(job.job(), Sheet.Look.JOB), job.state(), job.progress()))
+                            Sheet.Cell.of(job.job(), Sheet.Look.JOB),
+                            JobViews.stateName(job),
+                            job.progress()))
                 .toList()));
     if (all.stream().anyMatch(job -> job.job().equals(wanted))) {
       JobSpec job = PageServer.soon(jobs.spec(wanted));

@@ -42,8 +42,7 @@ final class HousekeepingApi {
       AwaitedUploads awaited,
       Consumer<String> releaseExports) {
     this.jobs = jobs;
-    this.views =
-        new JobViews(books.ledger(), books.home(), row -> JobViews.label(row.shownState()));
+    this.views = new JobViews(books.ledger(), books.home(), JobRow::shownState);
     this.eraser = new JobEraser(books.home(), books.ledger(), books.audit());
     this.awaited = awaited;
     this.releaseExports = releaseExports;

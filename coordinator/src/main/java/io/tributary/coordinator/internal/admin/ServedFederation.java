@@ -5,6 +5,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.scheduling.Sites;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.workbench.Federation;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +24,7 @@ public record ServedFederation(Jobs jobs, Sites sites, IntSupplier wirePort) imp
   public Federation.Job job(String name) {
     JobView view = await(jobs.show(name)).job();
     return new Federation.Job(
-        await(jobs.spec(name)), view.state(), view.round(), view.modelDirectory());
+        await(jobs.spec(name)), JobViews.state(view), view.round(), view.modelDirectory());
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.housekeeping;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
@@ -11,6 +12,7 @@ import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -53,10 +55,11 @@ public final class JobFetch {
     JobDetails details = current.get();
     JobView job = details.job();
 
-    if ((spec.asksStatistics() || spec.analysis() != null) && !job.state().equals("completed")) {
+    if ((spec.asksStatistics() || spec.analysis() != null)
+        && JobViews.state(job) != ShownState.COMPLETED) {
       throw UserErrorException.refused(
           "job %s is %s, and only a completed one has a result: see `tributary job show %1$s`"
-              .formatted(job.job(), job.state()));
+              .formatted(job.job(), JobViews.stateName(job)));
     }
     NewTarget.directory(
         out,

@@ -7,6 +7,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Point;
@@ -51,7 +52,7 @@ public final class ComparedJobs {
     }
 
     void advance(JobView view) {
-      if (view.equals(seen) && !JobWaits.state(view).equals("running")) {
+      if (view.equals(seen) && JobViews.state(view) != ShownState.RUNNING) {
         return;
       }
       if (row.spec().analysis() != null) {

@@ -11,6 +11,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobYaml;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
@@ -55,23 +56,32 @@ public final class JobFigures {
         job.analysis() != null ? "The job" : "The job, with all defaults", JobYaml.forReading(job));
   }
 
-  Cell state(String state, int round, String reason) {
+  Cell state(ShownState state, int round, String reason) {
     boolean planned = job.analysis() == null; // an analysis has only an upper bound
     return new Cell(
         (job.rounds() == 0 ? "" : "Round " + round + (planned ? " of " + job.rounds() : "") + ", ")
             + (reason == null || reason.isEmpty()
-                ? state
-                : reason.startsWith(state) ? reason : state + ": " + reason),
+                ? state.toString()
+                : reason.startsWith(state.toString()) ? reason : state + ": " + reason),
         look(state),
-        state.equals("running") ? Math.max(0, round - 1) : round,
+        state == ShownState.RUNNING ? Math.max(0, round - 1) : round,
         planned ? job.rounds() : 0);
   }
 
-  static Look look(String state) {
+  private static Look look(ShownState state) {
     return switch (state) {
-      case "completed" -> Look.GOOD;
-      case "waiting", "paused", "stopped", "late" -> Look.WARN;
-      case "failed", "aborted", "dropped", "refused" -> Look.BAD;
+      case COMPLETED -> Look.GOOD;
+      case WAITING, PAUSED, STOPPED -> Look.WARN;
+      case FAILED -> Look.BAD;
+      default -> Look.PLAIN;
+    };
+  }
+
+  /** Returns the look of a round's outcome, or of a site's part in it. */
+  static Look look(String outcome) {
+    return switch (outcome) {
+      case "late" -> Look.WARN;
+      case "aborted", "dropped", "refused" -> Look.BAD;
       default -> Look.PLAIN;
     };
   }

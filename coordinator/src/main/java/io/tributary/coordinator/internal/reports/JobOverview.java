@@ -2,7 +2,9 @@ package io.tributary.coordinator.internal.reports;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.Ledger;
 import java.util.ArrayList;
@@ -102,7 +104,7 @@ public final class JobOverview {
 
   /** Such a job gets a score while its view stays the same. */
   private static boolean isAtWork(JobView view) {
-    return JobWaits.state(view).equals("running");
+    return JobViews.state(view) == ShownState.RUNNING;
   }
 
   private void read(JobView view) {
@@ -128,7 +130,7 @@ public final class JobOverview {
             : JobScore.stored(job, view, ledger);
     return new Row(
         view.job(),
-        JobWaits.state(view),
+        JobViews.stateName(view),
         view.reason(),
         view.round(),
         view.roundsAtMost() == null ? view.rounds() : null,

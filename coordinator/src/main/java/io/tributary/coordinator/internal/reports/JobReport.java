@@ -6,6 +6,7 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** A job's report, from all its rounds in the ledger. */
@@ -48,13 +50,20 @@ public final class JobReport {
   private final List<RoundRecord> history;
 
   public JobReport(Path home, Ledger ledger, String name, X509Certificate root) {
+    this(home, ledger, name, root, stored -> stored);
+  }
+
+  /** Asks {@code live} about a running job, because the ledger does not know whether it waits. */
+  public JobReport(
+      Path home, Ledger ledger, String name, X509Certificate root, UnaryOperator<JobView> live) {
     this.ledger = ledger;
     this.row = JobFigures.named(ledger, name);
     this.home = home;
     this.signed = new VerifiedLog(ledger, row, root);
     this.published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
     this.history = JobViews.records(ledger, row);
-    this.view = new JobViews(ledger, home, each -> JobViews.label(each.shownState())).of(row);
+    JobView stored = new JobViews(ledger, home, JobRow::shownState).of(row);
+    this.view = row.state() == JobState.RUNNING ? live.apply(stored) : stored;
   }
 
   public List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
@@ -76,16 +85,17 @@ public final class JobReport {
     return new Sheet(sections).write(html, replace, Map.of(events, TensorBoardEvents.of(history)));
   }
 
+  private Cell state(JobFigures figures) {
+    ShownState state = JobViews.state(view);
+    return figures.state(
+        state, published, state == ShownState.WAITING ? view.reason() : row.reason());
+  }
+
   private Sheet analysis(Map<String, Cell> about) {
     Section log = verifiedLog();
     JobFigures figures = new JobFigures(ledger, row);
     List<Section> sections = new ArrayList<>();
-    sections.add(
-        new Sheet.Head(
-            row.name(),
-            figures.state(JobViews.label(row.shownState()), published, row.reason()),
-            List.of(),
-            figures.study(view)));
+    sections.add(new Sheet.Head(row.name(), state(figures), List.of(), figures.study(view)));
     JobWaits.absent(view).ifPresent(sections::add);
     Optional<RoundRecord> last =
         row.state() == JobState.COMPLETED
@@ -127,29 +137,25 @@ public final class JobReport {
 
   private Sheet sheet(Map<String, Cell> about) {
     JobSpec job = row.spec();
-    String state = JobViews.label(row.shownState());
+    JobFigures figures = new JobFigures(ledger, row);
     Section log = verifiedLog();
     JobCharts charts = new JobCharts(job);
     List<Section> sections = new ArrayList<>(charts.draw(history));
     JobWaits.absent(view).ifPresent(absent -> sections.add(0, absent));
     if (job.asksStatistics()) { // it has no loss and no model to tell of
       sections.add(
-          0, new Sheet.Head(job.name(), Cell.of(state), List.of(), facts("run", row.runId())));
+          0, new Sheet.Head(job.name(), state(figures), List.of(), facts("run", row.runId())));
       return new Sheet(sections);
     }
     Optional<RoundRecord> kept =
         new BestRound(job, history).kept(row.state() == JobState.COMPLETED);
-    JobFigures figures = new JobFigures(ledger, row);
     Map<String, Cell> results = figures.results(kept);
     results.putAll(figures.study(view));
     if (row.state() == JobState.COMPLETED) {
       sections.addAll(0, figures.warnings(history));
     }
     sections.addAll(JobFigures.calibration(kept));
-    sections.add(
-        0,
-        new Sheet.Head(
-            job.name(), figures.state(state, published, row.reason()), List.of(), results));
+    sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));
     sections.addAll(
         List.of(
             sites(kept, charts.troubles()),

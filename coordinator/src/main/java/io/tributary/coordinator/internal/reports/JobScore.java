@@ -6,9 +6,11 @@ import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
@@ -51,7 +53,8 @@ public record JobScore(
       if (job.analysis() != null) {
         return trees(job, view).flatMap(JobScore::ofTrees);
       }
-      boolean best = view.state().equals("completed") && job.keep() == JobSpec.Keep.BEST;
+      boolean best =
+          JobViews.state(view) == ShownState.COMPLETED && job.keep() == JobSpec.Keep.BEST;
       return first(
           job,
           backwards(ledger.records(view.runId()))
@@ -67,7 +70,7 @@ public record JobScore(
   static Optional<BoostedTrees> trees(JobSpec job, JobView view) {
     return job.analysis() != null
             && job.analysis().trees() != null
-            && view.state().equals("completed")
+            && JobViews.state(view) == ShownState.COMPLETED
             && view.modelDirectory() != null
         ? Optional.of(
             (BoostedTrees)

@@ -1,34 +1,27 @@
 package io.tributary.coordinator.internal.reports;
 
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
-import io.tributary.coordinator.ledger.JobState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** Says why a job does not advance, and which sites it has gone without. */
 final class JobWaits {
   private static final int MAX_NAMES = 100;
-  private static final Set<String> ENDED = JobViews.labels(JobState.ENDED);
 
   /** A reason lists sites as in "north, south: away". */
   private static final Pattern NAMED = Pattern.compile("([\\w.-]+)[,:] ");
 
   private JobWaits() {}
-
-  /** The job's state for people. To programs, a job that has stepped aside is still running. */
-  static String state(JobView view) {
-    return view.state().equals("running") && lacksSites(view) ? "waiting" : view.state();
-  }
 
   static boolean lacksSites(JobView view) {
     return Boolean.TRUE.equals(view.waitsForSites());
@@ -37,10 +30,15 @@ final class JobWaits {
   /** The one cause that holds a job up, and what would help. Empty if there is none. */
   static Optional<Sheet.Section> of(JobView view, JobStatus status, List<JobView> all) {
     List<String> paragraphs =
-        switch (state(view)) {
-          case "queued" -> queued(all);
-          case "waiting" -> lacking(view, "The job waits for sites", outlook(status));
-          case "running" -> running(view, status);
+        switch (JobViews.state(view)) {
+          case QUEUED -> queued(all);
+          case WAITING -> lacking(view, status);
+          case RUNNING ->
+              status.reason() != null
+                      && !status.reason().isEmpty()
+                      && "opening".equals(status.phase())
+                  ? List.of("Secure aggregation is revealing the sum: " + status.reason())
+                  : List.of();
           default -> List.of();
         };
     return paragraphs.isEmpty()
@@ -48,7 +46,7 @@ final class JobWaits {
         : Optional.of(
             new Sheet.Prose(
                 "Why it waits",
-                view.state().equals("queued") ? Sheet.Look.PLAIN : Sheet.Look.WARN,
+                JobViews.state(view) == ShownState.QUEUED ? Sheet.Look.PLAIN : Sheet.Look.WARN,
                 paragraphs));
   }
 
@@ -57,35 +55,26 @@ final class JobWaits {
     List<String> missing =
         missing(view, lacksSites(view) ? Objects.toString(view.reason(), "") : "");
     String title =
-        ENDED.contains(view.state()) && !lacksSites(view)
+        JobViews.state(view).isEnded() && !lacksSites(view)
             ? "Sites that took no part"
             : "Missing sites";
-    return missing.isEmpty() || view.state().equals("queued")
+    return missing.isEmpty() || JobViews.state(view) == ShownState.QUEUED
         ? Optional.empty()
         : Optional.of(new Sheet.Prose(title, Sheet.Look.WARN, missing));
   }
 
   private static List<String> queued(List<JobView> all) {
     List<String> running =
-        all.stream().filter(job -> state(job).equals("running")).map(JobView::job).toList();
+        all.stream()
+            .filter(job -> JobViews.state(job) == ShownState.RUNNING)
+            .map(JobView::job)
+            .toList();
     return running.isEmpty()
         ? List.of()
         : List.of(
             "The coordinator is busy with "
                 + names(running)
                 + ". The queue moves on when a job ends, is paused, or waits for sites.");
-  }
-
-  private static List<String> running(JobView view, JobStatus status) {
-    String reason = Objects.requireNonNullElse(status.reason(), "");
-    if (status.waiting() != null
-        || "gathering".equals(status.phase())
-        || reason.startsWith("waits")) {
-      return lacking(view, reason.isEmpty() ? "The job waits for sites" : reason, outlook(status));
-    }
-    return !reason.isEmpty() && "opening".equals(status.phase())
-        ? List.of("Secure aggregation is revealing the sum: " + reason)
-        : List.of();
   }
 
   private static String outlook(JobStatus status) {
@@ -97,12 +86,14 @@ final class JobWaits {
                 + ", unless you pause it.");
   }
 
-  private static List<String> lacking(JobView view, String otherwise, String outlook) {
-    String cause = Objects.requireNonNullElse(view.reason(), otherwise);
+  private static List<String> lacking(JobView view, JobStatus status) {
+    String cause =
+        Objects.requireNonNullElse(
+            view.reason(), Objects.toString(status.reason(), "waits for sites"));
     List<String> paragraphs = new ArrayList<>();
     paragraphs.add(cause.startsWith("waits") ? "The job " + cause + "." : cause);
     paragraphs.addAll(missing(view, cause));
-    paragraphs.add(outlook);
+    paragraphs.add(outlook(status));
     return paragraphs;
   }
 

@@ -6,6 +6,7 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
@@ -13,6 +14,7 @@ import io.tributary.common.page.Sheet.Section;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -105,14 +107,13 @@ public final class LiveSheet {
 
   /** Leaves the job's reason out if the next section gives it. */
   private Section head(JobView view, JobStatus status, boolean explainedBelow) {
-    String state = JobWaits.state(view);
-    boolean running = state.equals("running");
+    ShownState state = JobViews.state(view);
+    boolean running = state == ShownState.RUNNING;
     List<String> verbs =
         switch (state) {
-          case "running", "waiting", "queued", "pausing" -> List.of("pause", "stop", "clone");
-          case "paused" -> List.of("resume", "stop", "clone");
-          case "failed" ->
-              JobWaits.lacksSites(view) ? List.of("resume", "clone") : List.of("clone");
+          case RUNNING, WAITING, QUEUED, PAUSING -> List.of("pause", "stop", "clone");
+          case PAUSED -> List.of("resume", "stop", "clone");
+          case FAILED -> JobWaits.lacksSites(view) ? List.of("resume", "clone") : List.of("clone");
           default -> List.of("clone");
         };
     Map<String, Cell> facts = figures.results(kept(view));
@@ -122,7 +123,7 @@ public final class LiveSheet {
               "this round",
               phase(status),
               "ends in",
-              job.analysis() == null ? timeLeft(view, status) : null));
+              job.analysis() == null ? timeLeft(view) : null));
     }
     facts.putAll(figures.study(view));
     facts.put("submitted", Cell.of(view.submittedAt()));
@@ -143,7 +144,7 @@ public final class LiveSheet {
     }
     boolean othersRun =
         all.stream()
-            .anyMatch(other -> JobWaits.state(other).equals("running") && !other.equals(view));
+            .anyMatch(other -> JobViews.state(other) == ShownState.RUNNING && !other.equals(view));
     Map<String, String> errors = new HashMap<>(charts.troubles());
     named.forEach(
         site -> errors.putIfAbsent(site, "")); // also one that has never connected has a row
@@ -153,7 +154,7 @@ public final class LiveSheet {
             .toList(),
         own,
         errors,
-        view.state().equals("running") ? Look.BAD : Look.PLAIN,
+        JobViews.state(view).isUnderWay() ? Look.BAD : Look.PLAIN,
         othersRun ? "no task of this job" : "idle");
   }
 
@@ -162,7 +163,7 @@ public final class LiveSheet {
    * need not be the job's best.
    */
   private Optional<RoundRecord> kept(JobView view) {
-    boolean best = view.state().equals("completed") && job.keep() == JobSpec.Keep.BEST;
+    boolean best = JobViews.state(view) == ShownState.COMPLETED && job.keep() == JobSpec.Keep.BEST;
     for (int i = history.size() - 1; i >= 0; i--) {
       RoundRecord record = history.get(i);
       if (record.heldOut() != null && (!best || record.modelDigest().equals(view.modelDigest()))) {
@@ -181,7 +182,7 @@ public final class LiveSheet {
               Look.PLAIN,
               List.of("The files of this job were deleted. Its scores and its signed log stay.")));
     }
-    if (!view.state().equals("completed")) {
+    if (JobViews.state(view) != ShownState.COMPLETED) {
       return List.of();
     }
     try {
@@ -198,14 +199,14 @@ public final class LiveSheet {
   }
 
   /** By the median of the last rounds. */
-  private String timeLeft(JobView view, JobStatus status) {
+  private String timeLeft(JobView view) {
     double[] seconds =
         history.subList(Math.max(0, history.size() - LIVE_ROUNDS), history.size()).stream()
             .filter(record -> record.outcome().equals("committed"))
             .mapToDouble(RoundRecord::seconds)
             .sorted()
             .toArray();
-    return seconds.length == 0 || status.waiting() != null
+    return seconds.length == 0
         ? "not known yet"
         : "about "
             + Sheet.duration(
@@ -213,20 +214,11 @@ public final class LiveSheet {
   }
 
   private Cell phase(JobStatus status) {
-    JobStatus.Waiting waiting = status.waiting();
-    if (waiting != null) {
-      return Cell.of(
-          "waits for sites: " + waiting.there() + " of " + waiting.needed() + " can take part",
-          Look.WARN);
-    }
-    if ("gathering".equals(status.phase())) {
-      return Cell.of("waits for sites", Look.WARN);
-    }
     long in =
         status.sites().stream()
             .filter(site -> site.state().equals("durable") || site.state().equals("folded"))
             .count();
-    return status.state().equals("training")
+    return ShownState.of(status.state()) == ShownState.TRAINING
         ? Cell.of(
             in
                 + " of "

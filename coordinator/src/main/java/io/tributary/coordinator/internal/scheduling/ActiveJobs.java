@@ -20,7 +20,6 @@ import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.SiteVersion;
-import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.ModelReference;
@@ -530,7 +529,7 @@ final class ActiveJobs {
                   .setJobNews(
                       JobNews.newBuilder()
                           .setRunId(row.runId())
-                          .setState(JobViews.label(row.shownState()))
+                          .setState(row.shownState().toString())
                           .setSubmittedBy(asks ? job.get().submitter : "")
                           .setJobDigest(Digest.sha256(json.toByteArray()).toProto())
                           .setJobJson(asks ? json : ByteString.EMPTY))

@@ -221,7 +221,7 @@ public final class ClosedJobs {
                         goesOnLater
                             ? OutcomeCode.OUTCOME_CODE_WITHDRAWN
                             : OutcomeCode.OUTCOME_CODE_LATE,
-                        job.map(row -> "the job is " + JobViews.label(row.shownState()))
+                        job.map(row -> "the job is " + row.shownState())
                             .orElse("this coordinator has no such job")));
     return Optional.of(Envelope.newBuilder().setTaskOutcome(outcome).build());
   }

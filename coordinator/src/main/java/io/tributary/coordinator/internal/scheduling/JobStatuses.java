@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.Kinds;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
@@ -42,6 +43,13 @@ final class JobStatuses {
     return views.all().stream().map(this::withAbsent).toList();
   }
 
+  /** Returns the answer to a command. It names absent sites only if the job waits for them. */
+  JobView answer(JobRow row) {
+    JobView stored = views.of(row);
+    JobView live = withAbsent(stored);
+    return JobViews.state(live) == ShownState.WAITING ? live : stored;
+  }
+
   JobDetails details(String name) {
     JobRow job = views.named(name);
     return new JobDetails(withAbsent(views.of(job)), statusOf(job));
@@ -72,7 +80,7 @@ final class JobStatuses {
   Optional<JobSummary> summary(JobRow row) {
     return row.shownState().isEnded()
         ? Optional.ofNullable(summaries.get(row.runId()))
-            .filter(kept -> kept.outcome().equals(JobViews.label(row.shownState())))
+            .filter(kept -> ShownState.of(kept.outcome()) == row.shownState())
             .or(() -> Optional.of(views.summary(row)))
         : Optional.empty();
   }
@@ -84,6 +92,8 @@ final class JobStatuses {
       return view;
     }
     Map<String, String> missing = job.siteWait().missing();
+    boolean waits =
+        job.isParked() || job.siteWait().cause().isPresent() || job.runner().awaitsSites();
     return new JobView(
         view.job(),
         view.runId(),
@@ -98,7 +108,7 @@ final class JobStatuses {
         view.submittedBy(),
         view.sites(),
         missing.isEmpty() ? null : missing,
-        job.siteWait().cause().isPresent() ? true : null);
+        waits ? true : null);
   }
 
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */

@@ -11,6 +11,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
@@ -142,22 +143,22 @@ public final class ServedJobs implements Jobs {
   private CompletableFuture<JobView> change(
       String name, Function<JobRow, CompletableFuture<JobRow>> change) {
     return OwnerThread.ask(
-        ports.owner(), () -> change.apply(views.named(name)).thenApply(views::of));
+        ports.owner(), () -> change.apply(views.named(name)).thenApply(statuses::answer));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    return ask(() -> views.of(add(job, ownUser())));
+    return ask(() -> statuses.answer(add(job, ownUser())));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    return ask(() -> views.of(add(job, OneLine.of(submitter))));
+    return ask(() -> statuses.answer(add(job, OneLine.of(submitter))));
   }
 
   @Override
   public CompletableFuture<JobView> submitOrGoOn(JobSpec job) {
-    return ask(() -> views.of(addOrGoOn(job)));
+    return ask(() -> statuses.answer(addOrGoOn(job)));
   }
 
   @Override
@@ -406,7 +407,7 @@ public final class ServedJobs implements Jobs {
       wish.ifPresent(waiting -> waiting.answer().completeExceptionally(failure.get()));
       return;
     }
-    if (summary.orElseThrow().outcome().equals("paused")) {
+    if (ShownState.of(summary.orElseThrow().outcome()) == ShownState.PAUSED) {
       if (wish.filter(Asked::stop).isPresent()) { // it came while the pause was under way
         end(job.row());
       } else if (job.siteWait().failure().isPresent()) {
@@ -458,7 +459,8 @@ public final class ServedJobs implements Jobs {
   /** Adds what a runner does not know: which sites were missing. */
   private JobSummary withSites(JobRow row, JobSummary summary) {
     if (row.isStranded()) {
-      return Kinds.with(Kinds.with(summary, "outcome", "failed"), "reason", row.reason());
+      return Kinds.with(
+          Kinds.with(summary, "outcome", ShownState.FAILED.toString()), "reason", row.reason());
     }
     return absence(row)
         .map(
@@ -686,11 +688,11 @@ public final class ServedJobs implements Jobs {
   }
 
   /** As the ledger says, or what an active job is asked to become. */
-  private static Function<JobRow, String> states(Map<String, Asked> asked) {
+  private static Function<JobRow, ShownState> states(Map<String, Asked> asked) {
     return row ->
         Optional.ofNullable(asked.get(row.runId()))
-            .map(wish -> wish.stop() ? "stopping" : "pausing")
-            .orElse(JobViews.label(row.shownState()));
+            .map(wish -> wish.stop() ? ShownState.STOPPING : ShownState.PAUSING)
+            .orElse(row.shownState());
   }
 
   /** Throws when this process takes nothing up any more. */
@@ -700,15 +702,17 @@ public final class ServedJobs implements Jobs {
     }
   }
 
-  private static void requireNotEnded(JobRow row) {
+  private void requireNotEnded(JobRow row) {
     if (row.state().isEnded()) {
       throw refused(
           "job " + row.name() + " has ended, " + described(row) + ": nothing was changed");
     }
   }
 
-  private static String described(JobRow row) {
-    return JobViews.label(row.shownState())
+  private String described(JobRow row) {
+    return (row.state() == JobState.RUNNING
+            ? JobViews.state(statuses.answer(row))
+            : row.shownState())
         + (row.reason().isEmpty() ? "" : " (" + row.reason() + ")");
   }
 
@@ -719,7 +723,7 @@ public final class ServedJobs implements Jobs {
 
   private void announce(JobRow row) {
     views.changed();
-    String state = JobViews.label(row.shownState());
+    String state = row.shownState().toString();
     audit.note(
         "coordinator",
         "job-" + state,

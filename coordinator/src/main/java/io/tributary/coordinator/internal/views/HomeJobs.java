@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobView;
@@ -68,7 +69,7 @@ public final class HomeJobs implements JobReader {
                     home.toAbsolutePath().normalize(),
                     job ->
                         job.state() == JobState.RUNNING
-                            ? "suspended"
-                            : JobViews.label(job.shownState()))));
+                            ? ShownState.SUSPENDED
+                            : job.shownState())));
   }
 }

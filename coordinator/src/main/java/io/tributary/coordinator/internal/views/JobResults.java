@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobResult;
@@ -14,9 +15,13 @@ public final class JobResults {
   private JobResults() {}
 
   public static JobResult of(JobView job) {
-    if (!job.state().equals("completed")) {
+    if (JobViews.state(job) != ShownState.COMPLETED) {
       throw UserErrorException.refused(
-          "job " + job.job() + " is " + job.state() + ": only a completed analysis has a result");
+          "job "
+              + job.job()
+              + " is "
+              + JobViews.stateName(job)
+              + ": only a completed analysis has a result");
     }
     AnalysisReport report = report(directory(job), job.modelDigest());
     return new JobResult(Json.fields(report.result()), report.text());
@@ -51,7 +56,7 @@ public final class JobResults {
     if (job.modelDigest() == null) {
       throw UserErrorException.failed(
           "job %s is %s and has no model yet: see `tributary job show %1$s`"
-              .formatted(job.job(), job.state()));
+              .formatted(job.job(), JobViews.stateName(job)));
     }
     return Path.of(job.modelDirectory());
   }

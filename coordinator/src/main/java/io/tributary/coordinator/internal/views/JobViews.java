@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.views;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -22,12 +23,9 @@ import io.tributary.coordinator.store.DeletedJobs;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,13 +39,9 @@ public final class JobViews {
   /** Most jobs in a list: the newest. */
   static final int MAX_LISTED = 1_000;
 
-  /** The states in which a job's view stays as it is. */
-  private static final Set<String> RESTING =
-      labels(EnumSet.complementOf(EnumSet.of(JobState.RUNNING)));
-
   private final Ledger ledger;
   private final Path home;
-  private final Function<JobRow, String> states;
+  private final Function<JobRow, ShownState> states;
 
   /** By run. Each takes all records of its job to find, and each change lists all jobs again. */
   private final Map<String, String> bestDigests = new ConcurrentHashMap<>();
@@ -60,18 +54,22 @@ public final class JobViews {
    *
    * @param states in which people see jobs: of some the ledger does not know all
    */
-  public JobViews(Ledger ledger, Path home, Function<JobRow, String> states) {
+  public JobViews(Ledger ledger, Path home, Function<JobRow, ShownState> states) {
     this.ledger = ledger;
     this.home = home;
     this.states = states;
   }
 
-  public static String label(JobState state) {
-    return state.name().toLowerCase(Locale.ROOT);
+  /** Returns the state that every view for people shows. To programs, a waiting job is running. */
+  public static ShownState state(JobView view) {
+    ShownState state = ShownState.of(view.state());
+    boolean waits = Boolean.TRUE.equals(view.waitsForSites());
+    return state == ShownState.RUNNING && waits ? ShownState.WAITING : state;
   }
 
-  public static Set<String> labels(Set<JobState> states) {
-    return Set.copyOf(states.stream().map(JobViews::label).toList());
+  /** Returns the word for {@link #state}, or a newer coordinator's own. */
+  public static String stateName(JobView view) {
+    return state(view) == ShownState.UNKNOWN ? view.state() : state(view).toString();
   }
 
   /** The job of that name, or of that run's id, as logs print it; fails when there is none. */
@@ -94,7 +92,7 @@ public final class JobViews {
     return new JobView(
         row.name(),
         row.runId(),
-        states.apply(row),
+        states.apply(row).toString(),
         reason(row),
         head.map(ModelRow::round).orElse(0),
         row.spec().rounds(),
@@ -161,7 +159,9 @@ public final class JobViews {
     } else {
       listed.replaceAll(
           view ->
-              RESTING.contains(view.state()) ? view : of(ledger.job(view.runId()).orElseThrow()));
+              state(view).isAtRest() || state(view) == ShownState.QUEUED
+                  ? view
+                  : of(ledger.job(view.runId()).orElseThrow()));
     }
     return List.copyOf(listed);
   }
@@ -175,7 +175,7 @@ public final class JobViews {
   public static JobStatus in(JobStatus last, JobRow row) {
     return new JobStatus(
         last.job(),
-        label(row.shownState()),
+        row.shownState().toString(),
         row.reason().isEmpty() ? null : row.reason(),
         last.round(),
         last.rounds(),
@@ -198,7 +198,7 @@ public final class JobViews {
     List<RoundRecord> records = records(ledger, row);
     return new JobStatus(
         row.name(),
-        states.apply(row),
+        states.apply(row).toString(),
         row.reason().isEmpty() ? null : row.reason(),
         head.map(ModelRow::round).orElse(0),
         row.spec().rounds(),
@@ -248,7 +248,7 @@ public final class JobViews {
     String noLoss = last == null ? null : last.whyNoLoss();
     return new JobSummary(
         row.name(),
-        label(row.shownState()),
+        row.shownState().toString(),
         row.reason().isEmpty() ? noLoss : row.reason(),
         head.map(ModelRow::round).orElse(0),
         last == null ? null : records.get(0).heldOut().loss(),
