@@ -169,8 +169,8 @@ class Transformer:
         return logits.float(), sent(targets, self.device)
 
     @staticmethod
-    def loss(logits, targets):
-        return F.cross_entropy(logits, targets, reduction="sum") / max(1, len(targets))
+    def loss(logits, targets, class_weights=None):
+        return F.cross_entropy(logits, targets, class_weights, reduction="sum") / max(1, len(targets))
 
 
 class Pictures:
@@ -203,19 +203,18 @@ class Pictures:
 
     def answers(self, count, values, compiled):
         pixels = math.prod(self.shape)
-        rows = sent(torch.frombuffer(values, dtype=torch.float32, count=count * (pixels + 2)), self.device).view(count, -1)
+        rows = sent(torch.frombuffer(values, dtype=torch.float32, count=count * (pixels + 1)), self.device).view(count, -1)
         kept = sent(torch.frombuffer(values, dtype=torch.uint8)[4 * rows.numel():], self.device)
-        return (compiled or self.layers)(rows[:, :pixels].view(count, *self.shape), kept).float(), rows[:, pixels:]
+        return (compiled or self.layers)(rows[:, :pixels].view(count, *self.shape), kept).float(), rows[:, pixels]
 
-    def loss(self, outputs, labels_and_weights):
-        labels, weights = labels_and_weights.unbind(1)
+    def loss(self, outputs, labels, class_weights=None):
         if not self.config["label"].get("classes"):
             losses = (outputs[:, 0] - labels).square()
         elif outputs.shape[1] == 1:  # of two classes the first has no output
             losses = F.binary_cross_entropy_with_logits(outputs[:, 0], labels, reduction="none")
         else:
             losses = F.cross_entropy(outputs, labels.long(), reduction="none")
-        return (losses * weights).mean()
+        return (losses if class_weights is None else losses * class_weights[labels.long()]).mean()
 
 
 def sent(tensor, device):
@@ -284,6 +283,7 @@ class Engine:
 
     def plan(self, body):
         self.task, self.local, self.tensors = body["engine"], body["job"]["local"], body["tensors"]
+        self.class_weights = torch.tensor(self.task["class-weights"], device=self.device) if self.task["class-weights"] else None
         key = [self.task["model"], self.tensors]
         if key != self.key:
             self.key = self.model = self.compiled = self.weights = self.trained = None  # make room first
@@ -323,7 +323,7 @@ class Engine:
         try:
             with torch.autocast(self.device.type, torch.bfloat16) if self.bf16 else torch.enable_grad():
                 answers = self.model.answers(count, values, compiled)
-            loss = self.model.loss(*answers)
+            loss = self.model.loss(*answers, self.class_weights)
             loss.backward()
             return loss.detach()
         except Exception as error:

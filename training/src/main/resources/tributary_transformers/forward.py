@@ -133,10 +133,11 @@ class Forward:
         wanted = [target for each in examples for target in each["targets"] if target != NO_TARGET]
         return torch.tensor(wanted, device=self.model.device)
 
-    def loss(self, logits: torch.Tensor, examples: list[Json]) -> torch.Tensor:
+    def loss(self, logits: torch.Tensor, examples: list[Json], class_weights: list[float] | None = None) -> torch.Tensor:
         """The sum over all targets."""
         if self.head not in ("regression", "multi-label"):
-            return functional.cross_entropy(logits, self.targets(examples), reduction="sum")
+            weights = logits.new_tensor(class_weights) if class_weights else None
+            return functional.cross_entropy(logits, self.targets(examples), weights, reduction="sum")
         values = logits.new_tensor([each["values"] for each in examples])
         if self.head == "regression":
             return functional.mse_loss(logits, values, reduction="sum")

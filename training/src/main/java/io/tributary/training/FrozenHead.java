@@ -136,11 +136,11 @@ final class FrozenHead implements LanguageModelEngine {
   }
 
   /** Clips and adds the gradient of a batch of one. */
-  void addClipped(float[] head, TokenBatch one, NoisySum sum) {
+  void addClipped(float[] head, TokenBatch one, double classWeight, NoisySum sum) {
     float[] slope = new float[classes];
     double unusedLoss = ends.crossEntropy(logits(head, one), one, slope);
     float[] x = features(one);
-    sum.addDense(weight, bias, sum.factor(NoisySum.denseSquares(x, slope)), x, slope);
+    sum.addDense(weight, bias, classWeight * sum.factor(NoisySum.denseSquares(x, slope)), x, slope);
   }
 
   @Override

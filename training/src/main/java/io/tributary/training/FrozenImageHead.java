@@ -150,10 +150,11 @@ public final class FrozenImageHead implements LanguageModelEngine {
       double max = Arrays.stream(own).max().orElseThrow();
       double logSum =
           max + StrictMath.log(Arrays.stream(own).map(logit -> StrictMath.exp(logit - max)).sum());
-      loss += (logSum - own[target]) / count;
+      double weight = batch.classWeights().ofLoss(target);
+      loss += weight * (logSum - own[target]) / count;
       for (int c = 0; c < classes; c++) {
         gradLogits[slot * classes + c] =
-            (float) ((StrictMath.exp(own[c] - logSum) - (c == target ? 1 : 0)) / count);
+            (float) (weight * (StrictMath.exp(own[c] - logSum) - (c == target ? 1 : 0)) / count);
       }
     }
     return loss;

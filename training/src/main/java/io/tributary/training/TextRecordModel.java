@@ -7,6 +7,7 @@ import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.engine.BatchImage;
+import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
@@ -31,6 +32,7 @@ final class TextRecordModel implements RecordModel {
   private final Layout layout;
   private final float[] parameters;
   private final RecordExamples texts;
+  private final ClassWeights classWeights;
   private final float[] gradient;
   private final Optional<PackedRecords> packed;
   private final Deque<TokenBatch> waiting = new ArrayDeque<>(); // in the pack, in its order
@@ -40,12 +42,14 @@ final class TextRecordModel implements RecordModel {
       LanguageModelEngine model,
       Layout layout,
       float[] parameters,
-      RecordExamples texts) {
+      RecordExamples texts,
+      ClassWeights classWeights) {
     this.config = config;
     this.model = model;
     this.layout = layout;
     this.parameters = parameters;
     this.texts = texts;
+    this.classWeights = classWeights;
     this.gradient = new float[parameters.length];
     this.packed =
         model instanceof FineTuningEngine tuned
@@ -81,7 +85,7 @@ final class TextRecordModel implements RecordModel {
 
   private void offer(TokenBatch one, NoisySum sum) {
     if (model instanceof FrozenHead frozen) {
-      frozen.addClipped(parameters, one, sum);
+      frozen.addClipped(parameters, one, weight(one), sum);
     } else if (!packs(one, sum)) {
       addAlone(one, sum);
     }
@@ -89,7 +93,11 @@ final class TextRecordModel implements RecordModel {
 
   private void addAlone(TokenBatch one, NoisySum sum) {
     double unusedLoss = model.lossAndGradient(parameters, one, gradient);
-    sum.addRecord(layout, gradient);
+    sum.addRecord(layout, gradient, weight(one));
+  }
+
+  private double weight(TokenBatch one) {
+    return classWeights.afterClipping(one.target(0));
   }
 
   private boolean packs(TokenBatch one, NoisySum sum) {
@@ -102,10 +110,7 @@ final class TextRecordModel implements RecordModel {
   }
 
   private Consumer<float[]> addsNext(NoisySum sum) {
-    return each -> {
-      waiting.removeFirst();
-      sum.addRecord(layout, each);
-    };
+    return each -> sum.addRecord(layout, each, weight(waiting.removeFirst()));
   }
 
   /** The records of a pack that fails are computed alone, so that none is lost for another. */

@@ -1,9 +1,11 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.BackendKind;
+import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
@@ -13,6 +15,7 @@ import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.natives.PlatformSupport;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -47,6 +50,7 @@ public final class TrainingEngine implements AutoCloseable {
 
   // Of the model in use.
   private TextModelConfig config;
+  private JobSpec job; // null if only the model was named
   private LanguageModelEngine training;
   private int trainingBatch;
   private final Map<Integer, LanguageModelEngine> evaluating = new TreeMap<>(); // by batch size
@@ -99,6 +103,13 @@ public final class TrainingEngine implements AutoCloseable {
     engines = chosen;
   }
 
+  /** Takes up a job's model for the tasks to come, with the classes that its weights name. */
+  public TrainingEngine use(JobSpec used) {
+    use(used.model().textConfig());
+    job = used;
+    return this;
+  }
+
   /** Takes up a model for the tasks to come, and frees what another one held. */
   public TrainingEngine use(TextModelConfig model) {
     // Another site of this process may have used another number.
@@ -111,6 +122,7 @@ public final class TrainingEngine implements AutoCloseable {
       close();
       config = model;
     }
+    job = null;
     return this;
   }
 
@@ -191,6 +203,7 @@ public final class TrainingEngine implements AutoCloseable {
     long examplesLeft = examplesRead(data.trainingCount(), local);
     BatchStream batches = new BatchStream(data, batchSeed);
     TokenBatch batch = TokenBatch.of(config, local.batchSize());
+    batch.setClassWeights(classWeights(local));
     float[] gradient = new float[parameters.length];
     float[] start = local.proximalMu() > 0 ? parameters.clone() : parameters;
     ParameterUpdate update =
@@ -259,7 +272,17 @@ public final class TrainingEngine implements AutoCloseable {
     float[] parameters = headOnly ? frozen().use(base) : base.clone();
     LanguageModelEngine model = headOnly ? frozen : trainingEngine(1);
     Layout layout = headOnly ? frozen.layout() : config.layout();
-    return new TextRecordModel(config, model, layout, parameters, texts);
+    return new TextRecordModel(config, model, layout, parameters, texts, classWeights(job().local()));
+  }
+
+  private ClassWeights classWeights(LocalTraining local) {
+    return local.classWeights() == null
+        ? ClassWeights.NONE
+        : ClassWeights.of(local.classWeights(), job().data().classNames());
+  }
+
+  private JobSpec job() {
+    return Objects.requireNonNull(job, "class weights and DP-SGD need use(job), not use(model)");
   }
 
   /**

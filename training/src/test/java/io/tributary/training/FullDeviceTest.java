@@ -10,6 +10,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
+import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
@@ -85,7 +86,7 @@ class FullDeviceTest {
     float[] parameters = new float[MODEL.layout().parameterCount()];
     return new PrivateSteps(
         JOB,
-        new TextRecordModel(MODEL, engine, MODEL.layout(), parameters, new Texts()),
+        new TextRecordModel(MODEL, engine, MODEL.layout(), parameters, new Texts(), ClassWeights.NONE),
         IntStream.of(lengths).mapToObj(length -> new int[] {length}).toArray(int[][]::new),
         (row, failure) -> failedRows.add(row));
   }
@@ -148,7 +149,7 @@ class FullDeviceTest {
     NoisySum expected = new NoisySum(count, 0.01, 1);
     try (FineTuningEngine engine = new FineTuningEngine(config)) {
       Texts texts = new Texts();
-      RecordModel model = new TextRecordModel(config, engine, config.layout(), weights, texts);
+      RecordModel model = new TextRecordModel(config, engine, config.layout(), weights, texts, ClassWeights.NONE);
       for (int length : new int[] {4, 6, 9}) {
         model.offerGradient(length, new SplittableRandom(1), found);
       }

@@ -13,6 +13,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.BatchStream;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
@@ -53,11 +54,12 @@ final class Batches {
    * What the process is told of a task.
    *
    * @param frequencies of rotary positions; empty without them
+   * @param classWeights of the training loss, by class; empty without them
    * @param examples what its answer must count
    * @param answers the file to which an evaluation writes, or null
    */
   record Plan(
-      ModelConfig model, List<Double> frequencies, long examples, long batches, String answers) {}
+      ModelConfig model, List<Double> frequencies, List<Double> classWeights, long examples, long batches, String answers) {}
 
   /** Makes the next batch, of so many examples. */
   private interface Source {
@@ -68,6 +70,7 @@ final class Batches {
   private final int size;
 
   private final boolean evaluates;
+  private final ClassWeights classWeights;
   private final Source source;
   private final long examples;
   private final long toRead;
@@ -83,6 +86,7 @@ final class Batches {
     size = local.batchSize();
 
     evaluates = false;
+    classWeights = ClassWeights.of(local.classWeights(), task.job().data().classNames());
     if (model instanceof TableConfig pictures) {
       ScaledRows rows = data.trainingRows(task.job(), pictures);
       RowOrder order = new RowOrder(rows.count(), task.batchSeed());
@@ -92,7 +96,7 @@ final class Batches {
           count -> {
             int[] chosen = new int[count];
             order.draw(chosen);
-            return pictures(pictures, rows, chosen, local.classWeights(), dropout);
+            return pictures(pictures, rows, chosen, dropout);
           };
     } else {
       ExampleSource texts = data.examples(task.job());
@@ -114,6 +118,7 @@ final class Batches {
     size = job.local().batchSize();
 
     evaluates = true;
+    classWeights = ClassWeights.NONE;
     if (model instanceof TableConfig pictures) {
       ScaledRows rows = data.heldOutRows(job);
       examples = rows.count();
@@ -121,7 +126,7 @@ final class Batches {
       source =
           count -> {
             int[] next = IntStream.range((int) read, (int) read + count).toArray();
-            return pictures(pictures, rows, next, null, null);
+            return pictures(pictures, rows, next, null);
           };
     } else {
       ExampleSource texts = data.examples(job);
@@ -177,8 +182,7 @@ final class Batches {
     }
     return new Plan(
         model,
-        frequencies,
-        examples,
+        frequencies, classWeights.byClass(), examples,
         count(),
         evaluates ? exchange.resolve(ANSWERS).toString() : null);
   }
@@ -225,28 +229,23 @@ final class Batches {
   }
 
   /**
-   * Floats: each picture with its label and its weight; then a byte for each value of each dropout.
+   * Floats: each picture with its label; then a byte for each value of each dropout.
    */
   private ByteBuffer pictures(
       TableConfig config,
       ScaledRows rows,
       int[] chosen,
-      Map<String, Double> classWeights,
+      
       RandomGenerator dropout) {
     long drawn = dropout == null ? 0 : dropouts(config).stream().mapToLong(Dropout::width).sum();
-    ByteBuffer values = ofBytes(chosen.length * (4 * (config.inputs() + 2L) + drawn));
+    ByteBuffer values = ofBytes(chosen.length * (4 * (config.inputs() + 1L) + drawn));
     var floats = values.asFloatBuffer();
     float[] row = new float[config.inputs() + 1];
     for (int r = 0; r < chosen.length; r++) {
       rows.source().read(chosen[r], row);
-      float label = row[config.inputs()];
-      double weight =
-          classWeights == null
-              ? 1
-              : classWeights.getOrDefault(config.label().classes().get((int) label), 1.0);
-      floats.put(row).put((float) weight);
+      floats.put(row);
       if (labels != null) {
-        labels[(int) read + r] = label;
+        labels[(int) read + r] = row[config.inputs()];
       }
     }
     values.position(4 * floats.position());

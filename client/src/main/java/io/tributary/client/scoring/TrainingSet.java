@@ -66,7 +66,7 @@ sealed interface TrainingSet {
     public TrainingResult train(
         TrainingEngine engine, TrainingTask task, LocalTraining local, TrainingProgress progress) {
       return engine
-          .use(task.job().model().textConfig())
+          .use(task.job())
           .train(
               task.weights(),
               examples,

@@ -31,7 +31,7 @@ final class ChatTasks {
                     List::of,
                     (weights, work) ->
                         work.accept(
-                            engine.use(job.model().textConfig()).byRecord(weights, records))));
+                            engine.use(job).byRecord(weights, records))));
   }
 
   /** The same for the site's own eyes. */

@@ -54,7 +54,7 @@ final class ImageTasks {
             ModelTrainer.unusable(
                 "images", IntStream.range(0, all.count()).filter(image -> !images.isUsable(image))),
         (weights, work) ->
-            work.accept(engine.use(job.model().textConfig()).byRecord(weights, images)));
+            work.accept(engine.use(job).byRecord(weights, images)));
   }
 
   private static SiteImages images(SiteData data) {

@@ -249,7 +249,7 @@ public final class ModelTrainer implements LocalTrainer {
               unusable(
                   "texts", IntStream.range(0, all.count()).filter(text -> !texts.isUsable(text))),
           (weights, work) ->
-              work.accept(engine.use(job.model().textConfig()).byRecord(weights, texts)));
+              work.accept(engine.use(job).byRecord(weights, texts)));
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }
@@ -506,7 +506,7 @@ public final class ModelTrainer implements LocalTrainer {
         ExampleSource examples = examples(job, data);
         result =
             engine
-                .use(job.model().textConfig())
+                .use(job)
                 .train(
                     task.weights(),
                     examples,

@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * @param siteSteps how many steps a site may choose instead; default: none but the job's. A number
  *     in {@code steps} must be one that a site could choose; epochs are not compared, because how
  *     many steps they are depends on a site's data
- * @param classWeights by which the training loss of a class's rows is multiplied; default 1
+ * @param classWeights by which the training loss of a class's records is multiplied; default 1
  */
 public record LocalTraining(
     Optimizer optimizer,

@@ -313,7 +313,9 @@ public record JobSpec(
       Checks.range("stop-after", stopAfter, 1, MAX_ROUNDS);
     }
     Checks.required("local", local);
-    requireClasses(local.classWeights(), data);
+    if (local.classWeights() != null) {
+      requireClasses(local.classWeights(), objective, data, privacy);
+    }
     if (privacy != null) {
       privacy.requireFit(config, local, keep, stopAfter);
     }
@@ -368,10 +370,18 @@ public record JobSpec(
     FixedPoint.forBounds(round.selectedSites(), update.maxWeight(), update.maxAbs());
   }
 
-  private static void requireClasses(Map<String, Double> weights, DataRules data) {
-    if (data.features() == null || data.classNames() == null) {
-      Checks.absent("local.class-weights", weights, "tables with classes");
-    } else if (weights != null && !data.classNames().containsAll(weights.keySet())) {
+  private static void requireClasses(
+      Map<String, Double> weights, Objective objective, DataRules data, PrivacyRules privacy) {
+    boolean tags = objective == Objective.TOKEN_CLASSIFICATION;
+    boolean oneClassEach = tags || objective == Objective.CLASSIFICATION || data.features() != null;
+    if (!oneClassEach || data.classNames() == null) {
+      throw new IllegalArgumentException(
+          "local.class-weights needs one class for each record or word, but the objective is %s: leave it out"
+              .formatted(objective));
+    } else if (tags && privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD) {
+      throw new IllegalArgumentException(
+          "local.class-weights weighs whole records under privacy.protect record, but a tagger's text has many classes: leave it out");
+    } else if ( !data.classNames().containsAll(weights.keySet())) {
       throw new IllegalArgumentException(
           "local.class-weights names %s but the classes are %s"
               .formatted(weights.keySet(), data.classNames()));

@@ -73,6 +73,11 @@ public final class NoisySum {
 
   /** Clips and adds a record's gradient, which is a flat vector of the whole layout. */
   public void addRecord(Layout layout, float[] gradient) {
+    addRecord(layout, gradient, 1);
+  }
+
+  /** The same, with the clipped gradient multiplied by a weight of at most 1. */
+  public void addRecord(Layout layout, float[] gradient, double weight) {
     List<TensorSpec> trained = layout.trainableTensors();
     double factor =
         factor(
@@ -81,7 +86,7 @@ public final class NoisySum {
                 .sum());
     int at = 0;
     for (TensorSpec tensor : trained) {
-      add(at, factor, gradient, (int) tensor.offset(), (int) tensor.end());
+      add(at, weight * factor, gradient, (int) tensor.offset(), (int) tensor.end());
       at += tensor.size();
     }
   }

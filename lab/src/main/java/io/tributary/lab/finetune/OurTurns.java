@@ -130,7 +130,7 @@ public final class OurTurns {
           PrivateSteps steps =
               new PrivateSteps(
                   job,
-                  engine.byRecord(weights, single),
+                  engine.use(job).byRecord(weights, single),
                   records,
                   (row, failure) -> {
                     throw failure;

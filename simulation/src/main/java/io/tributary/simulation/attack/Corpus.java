@@ -386,7 +386,7 @@ public sealed interface Corpus {
     public TrainingResult train(
         TrainingEngine engine, TrainingTask task, TrainingProgress progress) {
       return engine
-          .use(job.model().textConfig())
+          .use(job)
           .train(
               task.weights(),
               examples(),
@@ -406,7 +406,7 @@ public sealed interface Corpus {
               all,
               TokenMarks.BYTES,
               i -> new SingleTexts.Text(i * (WINDOW + 1), (i + 1) * (WINDOW + 1), -1));
-      work.accept(engine.use(job.model().textConfig()).byRecord(weights, texts));
+      work.accept(engine.use(job).byRecord(weights, texts));
     }
 
     @Override
@@ -463,7 +463,7 @@ public sealed interface Corpus {
     public TrainingResult train(
         TrainingEngine engine, TrainingTask task, TrainingProgress progress) {
       return engine
-          .use(job.model().textConfig())
+          .use(job)
           .train(
               task.weights(),
               records().toTrainOn(),
@@ -493,7 +493,7 @@ public sealed interface Corpus {
               all.fill(chosen.get(index), whole, random, batch, filled);
             }
           };
-      work.accept(engine.use(job.model().textConfig()).byRecord(weights, own));
+      work.accept(engine.use(job).byRecord(weights, own));
     }
 
     @Override

@@ -13,7 +13,8 @@ import io.tributary.common.model.TextModelConfig;
 public interface LanguageModelEngine extends AutoCloseable {
   /**
    * The training loss of a batch and its derivative: mean cross-entropy over the batch's targets,
-   * plus what the model itself adds (the load balance of experts).
+   * each times the weight of its class, plus what the model itself adds (the load balance of
+   * experts).
    *
    * @param parameters flat vector of all parameters, unchanged
    * @param batch of {@link TokenBatch#of} for the model and number of sequences that the engine was

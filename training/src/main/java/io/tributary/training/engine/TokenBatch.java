@@ -32,6 +32,7 @@ public final class TokenBatch {
   private final byte[] types;
   private final boolean[] continued;
   private TagSet tags;
+  private ClassWeights classWeights = ClassWeights.NONE;
   private final float[][] values; // by sequence
   private final BatchImage[] images; // by sequence
 
@@ -80,6 +81,15 @@ public final class TokenBatch {
     return config instanceof TransformerConfig transformer
         ? Math.multiplyExact(rows, Math.max(1, transformer.predictedTokens()))
         : rows;
+  }
+
+  /** Sets the weights of the training loss. They stay when the batch is cleared. */
+  public void setClassWeights(ClassWeights weights) {
+    classWeights = weights;
+  }
+
+  public ClassWeights classWeights() {
+    return classWeights;
   }
 
   /** Empties all sequences. */

@@ -127,8 +127,8 @@ public final class VocabularyEnds {
    * Mean cross-entropy over slots with a target, and its gradient by the answers.
    *
    * @param logits (slots, C), C the vocabulary or the classes
-   * @param logitsGradient overwritten, the same shape: (softmax − one-hot) / targets, 0 without a
-   *     target
+   * @param logitsGradient overwritten, the same shape: class weight · (softmax − one-hot) /
+   *     targets, 0 without a target
    * @return nats per target; 0 if no slot has one
    */
   public double crossEntropy(float[] logits, TokenBatch batch, float[] logitsGradient) {
@@ -144,12 +144,13 @@ public final class VocabularyEnds {
       requireAnswer(target);
       float largest = largest(logits, from);
       double sum = exponentiate(logits, from, largest);
-      total += Math.log(sum) + largest - logits[from + target];
-      double scale = 1 / (sum * targets);
+      double weight = batch.classWeights().ofLoss(target);
+      total += weight * (Math.log(sum) + largest - logits[from + target]);
+      double scale = weight / (sum * targets);
       for (int i = 0; i < columns; i++) {
         logitsGradient[from + i] = (float) (exponentials[i] * scale);
       }
-      logitsGradient[from + target] -= 1f / targets;
+      logitsGradient[from + target] -= (float) weight / targets;
     }
     return targets == 0 ? 0 : total / targets;
   }

@@ -3,8 +3,10 @@ package io.tributary.training.finetune;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.training.backend.Tensor;
+import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
@@ -50,14 +52,29 @@ final class Head {
   double loss(Tensor logits, TokenBatch batch, int[] slots, float scale) {
     HeadRules rules = space.config.head();
     if (!rules.realTargets()) {
-      return space.backend.crossEntropy(
-          logits, IntStream.of(slots).map(batch::target).toArray(), scale);
+      return crossEntropy(
+          logits, IntStream.of(slots).map(batch::target).toArray(), batch.classWeights(), scale);
     }
     float[] targets = new float[slots.length * answers()];
     for (int i = 0; i < targets.length; i++) {
       targets[i] = batch.value(slots[i / answers()], i % answers());
     }
     return space.backend.logitLoss(LogitLoss.of(rules), logits, targets, scale);
+  }
+
+  /** Neighbouring rows of equal weight take one call, so without class weights all rows do. */
+  private double crossEntropy(Tensor logits, int[] targets, ClassWeights weights, float scale) {
+    double loss = 0;
+    for (int first = 0, end = 0; first < targets.length; first = end) {
+      double weight = weights.ofLoss(targets[first]);
+      while (end < targets.length && weights.ofLoss(targets[end]) == weight) {
+        end++;
+      }
+      Tensor rows = logits.rows(first, end - first);
+      int[] wanted = Arrays.copyOfRange(targets, first, end);
+      loss += weight * space.backend.crossEntropy(rows, wanted, (float) (weight * scale));
+    }
+    return loss;
   }
 
   /** Writes the gradient (rows, d) of the rows that were given last. */

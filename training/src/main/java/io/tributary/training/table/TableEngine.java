@@ -13,6 +13,7 @@ import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
+import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.scoring.ScoredExample;
 import java.util.ArrayList;
@@ -124,13 +125,14 @@ public final class TableEngine implements AutoCloseable {
     long rowsLeft = TrainingEngine.examplesRead(rows.count(), local);
 
     int[] chosen = new int[size];
+    ClassWeights classWeights = ClassWeights.of(local.classWeights(), classes);
     double lossSum = 0;
     for (int step = 1; step <= steps; step++, rowsLeft -= size) {
       int n = (int) Math.min(size, rowsLeft);
       chosen = n == size ? chosen : new int[n];
       order.draw(chosen);
       rows.source().read(chosen, batch);
-      double loss = meanLoss(network, batch, n, local.classWeights());
+      double loss = meanLoss(network, batch, n, classWeights);
       if (!Double.isFinite(loss)) {
         throw new TrainingDivergedException(step, loss);
       }
@@ -151,13 +153,7 @@ public final class TableEngine implements AutoCloseable {
     float[] parameters = weights.clone();
     TableNetwork network = network(parameters, 1, null);
     float[][] one = new float[1][labelAt + 1];
-    double greatest =
-        classWeights == null
-            ? 1
-            : classes.stream()
-                .mapToDouble(name -> classWeights.getOrDefault(name, 1.0))
-                .max()
-                .orElseThrow();
+    ClassWeights byClass = ClassWeights.of(classWeights, classes);
     return new RecordModel() {
       @Override
       public Layout layout() {
@@ -177,13 +173,7 @@ public final class TableEngine implements AutoCloseable {
       @Override
       public void addGradient(int row, RandomGenerator random, NoisySum sum) {
         boolean usable = !Double.isNaN(forward(row, random));
-        network.addClipped(
-            !usable
-                ? 0
-                : classWeights == null
-                    ? 1
-                    : classWeights.getOrDefault(classes.get((int) one[0][labelAt]), 1.0) / greatest,
-            sum);
+        network.addClipped(usable ? byClass.afterClipping((int) one[0][labelAt]) : 0, sum);
       }
 
       @Override
@@ -197,7 +187,7 @@ public final class TableEngine implements AutoCloseable {
         if (config.convolves()) {
           Arrays.fill(one[0], 0);
           network.dropBy(null);
-          double unusedLoss = meanLoss(network, one, 1, null);
+          double unusedLoss = meanLoss(network, one, 1, ClassWeights.NONE);
           if (trains) {
             network.addClipped(0, new NoisySum(config.layout().trainableCount(), 1, 1));
           }
@@ -215,7 +205,7 @@ public final class TableEngine implements AutoCloseable {
             one[0][f] = 0;
           }
         }
-        double loss = meanLoss(network, one, 1, null);
+        double loss = meanLoss(network, one, 1, ClassWeights.NONE);
         return usable ? loss : Double.NaN;
       }
     };
@@ -223,15 +213,13 @@ public final class TableEngine implements AutoCloseable {
 
   /** Computes the loss of a batch, and gives the network its gradient by the outputs. */
   private double meanLoss(
-      TableNetwork network, float[][] batch, int n, Map<String, Double> classWeights) {
+      TableNetwork network, float[][] batch, int n, ClassWeights classWeights) {
     float[][] outputs = network.forward(batch, n);
     double mean = 0;
     for (int r = 0; r < n; r++) {
       float label = batch[r][labelAt];
       float[] slope = network.byOutputs()[r];
-      double share =
-          (classWeights == null ? 1.0 : classWeights.getOrDefault(classes.get((int) label), 1.0))
-              / n;
+      double share = classWeights.ofLoss((int) label) / n;
       mean += share * Scores.loss(outputs[r], label, answer);
       for (int o = 0, c = answer.length - slope.length; o < slope.length; o++, c++) {
         slope[o] =

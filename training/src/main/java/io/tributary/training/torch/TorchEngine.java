@@ -60,17 +60,14 @@ public final class TorchEngine implements ImageEncoder {
 
   @Override
   public double lossAndGradient(float[] parameters, TokenBatch batch, float[] gradient) {
+    List<Double> weights = batch.classWeights().byClass();
     double loss = 0;
     for (int first = 0; first < batch.sequences(); first += requestSize(batch)) {
       List<Example> examples = examples(batch, first, batch::target);
       float[] part = first == 0 ? gradient : new float[gradient.length];
-      loss +=
-          loss(
-              model.ask(
-                  "gradient",
-                  Map.of("examples", examples, "targets", batch.targetCount()),
-                  parameters,
-                  part));
+      Map<String, Object> request =
+          Map.of("examples", examples, "targets", batch.targetCount(), "classWeights", weights);
+      loss += loss(model.ask("gradient", request, parameters, part));
       for (int i = 0; first > 0 && i < gradient.length; i++) {
         gradient[i] += part[i];
       }
