@@ -1,13 +1,13 @@
 package io.tributary.training.peft;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.common.store.Json;
+import io.tributary.training.export.WeightType;
+import io.tributary.training.export.internal.tensors.SafetensorsOutput;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -115,28 +115,10 @@ record LazyTensor(List<Long> shape, Source source) {
 
   /** Writes a safetensors file in float32. */
   static void write(Map<String, LazyTensor> tensors, OutputStream out) throws IOException {
-    ObjectNode header = Json.MAPPER.createObjectNode();
-    header.putObject("__metadata__").put("format", "pt");
-    long at = 0;
-    for (Map.Entry<String, LazyTensor> each : tensors.entrySet()) {
-      long end = at + each.getValue().bytes();
-      header
-          .putObject(each.getKey())
-          .put("dtype", "F32")
-          .putPOJO("shape", each.getValue().shape)
-          .putPOJO("data_offsets", List.of(at, end));
-      at = end;
-    }
-    byte[] json = Json.MAPPER.writeValueAsBytes(header);
-    byte[] padding =
-        " ".repeat(Math.floorMod(-json.length, Long.BYTES)).getBytes(StandardCharsets.UTF_8);
-    out.write(
-        ByteBuffer.allocate(Long.BYTES)
-            .order(ByteOrder.LITTLE_ENDIAN)
-            .putLong((long) json.length + padding.length)
-            .array());
-    out.write(json);
-    out.write(padding);
+    Map<String, List<Integer>> shapes = new LinkedHashMap<>();
+    tensors.forEach(
+        (name, each) -> shapes.put(name, each.shape.stream().map(Math::toIntExact).toList()));
+    SafetensorsOutput.writeHeader(out, shapes, WeightType.F32);
     for (LazyTensor tensor : tensors.values()) {
       float[] values = new float[tensor.columns()];
       ByteBuffer bytes = ByteBuffer.allocate(values.length * Float.BYTES);

@@ -24,29 +24,39 @@ public final class SafetensorsOutput {
   /** Writes tensors of one type. */
   public static void write(OutputStream out, List<ExportTensor> tensors, WeightType type)
       throws IOException {
-    byte[] header = header(tensors, type);
+    Map<String, List<Integer>> shapes = new LinkedHashMap<>();
+    for (ExportTensor tensor : tensors) {
+      if (shapes.put(tensor.name(), tensor.shape()) != null) {
+        throw new IllegalStateException(tensor.name() + " is exported twice");
+      }
+    }
+    writeHeader(out, shapes, type);
+    for (ExportTensor tensor : tensors) {
+      tensor.write(out, type);
+    }
+  }
+
+  /** Writes all that comes before the tensors' values. */
+  public static void writeHeader(
+      OutputStream out, Map<String, List<Integer>> shapes, WeightType type) throws IOException {
+    byte[] header = header(shapes, type);
     out.write(
         ByteBuffer.allocate(Long.BYTES)
             .order(ByteOrder.LITTLE_ENDIAN)
             .putLong(header.length)
             .array());
     out.write(header);
-    for (ExportTensor tensor : tensors) {
-      tensor.write(out, type);
-    }
   }
 
-  private static byte[] header(List<ExportTensor> tensors, WeightType type) throws IOException {
+  private static byte[] header(Map<String, List<Integer>> shapes, WeightType type)
+      throws IOException {
     Map<String, Object> header = new LinkedHashMap<>();
     header.put("__metadata__", Map.of("format", "pt")); // the library insists on it
     long at = 0;
-    for (ExportTensor tensor : tensors) {
-      long end = at + tensor.size() * ExportTensor.bytesOf(type);
-      Object unset =
-          header.put(tensor.name(), new Entry(type.name(), tensor.shape(), List.of(at, end)));
-      if (unset != null) {
-        throw new IllegalStateException(tensor.name() + " is exported twice");
-      }
+    for (Map.Entry<String, List<Integer>> tensor : shapes.entrySet()) {
+      long size = tensor.getValue().stream().mapToLong(side -> side).reduce(1, Math::multiplyExact);
+      long end = at + size * ExportTensor.bytesOf(type);
+      header.put(tensor.getKey(), new Entry(type.name(), tensor.getValue(), List.of(at, end)));
       at = end;
     }
     byte[] json = Json.MAPPER.writeValueAsBytes(header);
