@@ -13,7 +13,6 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.Json;
-import io.tributary.training.FrozenImageHead;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.LanguageModelEngine;
@@ -22,6 +21,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.finetune.FineTuningEngine;
+import io.tributary.training.frozen.FrozenHead;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.ImageProcessor;
@@ -199,11 +199,11 @@ class VisionOracleTest {
   }
 
   private static LanguageModelEngine open(TransformerConfig config, Engine engine) {
-    return FrozenImageHead.over(
+    LanguageModelEngine whole =
         engine == Engine.PYTORCH
             ? new TorchEngine(LocalTorch.runtime(), config, true)
-            : new FineTuningEngine(config, BackendKind.valueOf(engine.name()), Precision.FLOAT32),
-        config);
+            : new FineTuningEngine(config, BackendKind.valueOf(engine.name()), Precision.FLOAT32);
+    return FrozenHead.serves(config) ? FrozenHead.open(config, () -> whole) : whole;
   }
 
   private String python(String step) throws IOException, InterruptedException {

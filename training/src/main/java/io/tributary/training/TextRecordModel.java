@@ -13,6 +13,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.PackedRecords;
+import io.tributary.training.frozen.FrozenHead;
 import io.tributary.training.torch.TorchEngine;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -84,7 +85,7 @@ final class TextRecordModel implements RecordModel {
   }
 
   private void offer(TokenBatch one, NoisySum sum) {
-    if (model instanceof FrozenHead frozen) {
+    if (model instanceof FrozenHead frozen && config.base() == null) {
       frozen.addClipped(parameters, one, weight(one), sum);
     } else if (!packs(one, sum)) {
       addAlone(one, sum);

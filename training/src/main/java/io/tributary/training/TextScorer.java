@@ -7,7 +7,6 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
-import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.torch.TorchEngine;
 import java.util.ArrayList;
@@ -72,26 +71,19 @@ public final class TextScorer {
       return torch.rightTokens(parameters, example);
     }
     BitSet right = new BitSet();
-    if (model instanceof FineTuningEngine sliced) {
-      sliced.logitsAtTargets(
-          parameters,
-          example,
-          (logits, slot) -> right.set(slot, likeliest(logits, 0) == example.target(slot)));
-    } else {
-      float[] logits = model.logits(parameters, example);
-      for (int slot = 0; slot < config.contextLength(); slot++) {
-        right.set(slot, likeliest(logits, slot * config.vocabularySize()) == example.target(slot));
-      }
-    }
+    model.logitsAtTargets(
+        parameters,
+        example,
+        (logits, slot) -> right.set(slot, likeliest(logits) == example.target(slot)));
     return right;
   }
 
-  private int likeliest(float[] logits, int first) {
-    int best = first;
-    for (int i = first, end = first + config.vocabularySize(); i < end; i++) {
+  private int likeliest(float[] logits) {
+    int best = 0;
+    for (int i = 0; i < config.vocabularySize(); i++) {
       best = logits[i] > logits[best] ? i : best;
     }
-    return best - first;
+    return best;
   }
 
   private void fill(RecordExamples texts, int text, Runnable filled) {

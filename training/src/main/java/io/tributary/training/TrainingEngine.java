@@ -3,6 +3,7 @@ package io.tributary.training;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.ClassWeights;
@@ -13,6 +14,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.frozen.FrozenHead;
 import io.tributary.training.natives.PlatformSupport;
 import java.util.Map;
 import java.util.Objects;
@@ -30,8 +32,8 @@ import java.util.function.Supplier;
  * <p>{@link #use} names the model; native arrays are kept from task to task as long as it is the
  * same. Nothing else of a task is left for the next, so that results depend on the task, its
  * examples and the number of threads alone, and trainers of several sites may share an engine.
- * Where only a classifier's head is trained, what the frozen encoder makes of each text is computed
- * once and kept ({@link FrozenFeatures}), and the head is trained on that.
+ * Where only a classifier's head is trained, what the frozen encoder makes of each record may be
+ * computed once and kept ({@link FrozenHead}), and the head is trained on that.
  *
  * <p>ND4J is loaded by the first {@link #use}. All methods but {@link #close} belong to one thread.
  */
@@ -45,7 +47,6 @@ public final class TrainingEngine implements AutoCloseable {
   private final int threads;
   private final int encodingThreads;
   private LanguageModelEngine.Factory engines;
-  private final long featureBytes;
   ParameterUpdate.Moments moments = ParameterUpdate.Moments.USUAL; // tests take others
 
   // Of the model in use.
@@ -78,24 +79,9 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** The same with a choice of precision for models that have a base. */
   public TrainingEngine(int threads, int encodingThreads, Precision precision) {
-    this(
-        threads,
-        encodingThreads,
-        (model, batchSize, trains) -> ModelEngines.open(model, batchSize, trains, precision),
-        FrozenFeatures.MAX_BYTES);
-  }
-
-  /**
-   * An engine that computes batches in another way.
-   *
-   * @param featureBytes most memory for what a frozen encoder makes of texts
-   */
-  TrainingEngine(
-      int threads, int encodingThreads, LanguageModelEngine.Factory engines, long featureBytes) {
     this.threads = threads;
     this.encodingThreads = encodingThreads;
-    this.engines = engines;
-    this.featureBytes = featureBytes;
+    this.engines = (model, size, trains) -> ModelEngines.open(model, size, trains, precision);
   }
 
   /** Names what opens the engines, before the first task: a site chooses by its own file. */
@@ -194,26 +180,24 @@ public final class TrainingEngine implements AutoCloseable {
       TrainingProgress progress,
       Runnable checkNotCancelled) {
     requireFitting(base, data);
-    boolean headOnly = FrozenFeatures.serve(config);
-    float[] parameters =
-        headOnly ? head(base, data.training(batchSeed, 0), checkNotCancelled) : base.clone();
-    LanguageModelEngine model = headOnly ? frozen : trainingEngine(local.batchSize());
-    Layout layout = headOnly ? frozen.layout() : config.layout();
+    Loaded model = load(base, local.batchSize(), true);
+    encodeAhead(() -> data.training(batchSeed, 0), checkNotCancelled);
+    float[] parameters = model.parameters().clone();
     int steps = stepCount(data, local);
     long examplesLeft = examplesRead(data.trainingCount(), local);
     BatchStream batches = new BatchStream(data, batchSeed);
     TokenBatch batch = TokenBatch.of(config, local.batchSize());
     batch.setClassWeights(classWeights(local));
     float[] gradient = new float[parameters.length];
-    float[] start = local.proximalMu() > 0 ? parameters.clone() : parameters;
     ParameterUpdate update =
-        new ParameterUpdate(layout, local, learningRate, start, moments).correctedBy(correction);
+        new ParameterUpdate(model.layout(), local, learningRate, model.parameters(), moments)
+            .correctedBy(correction);
     double lossSum = 0;
     for (int step = 1; step <= steps; step++) {
       checkNotCancelled.run();
       batches.fill(batch, examplesLeft);
       examplesLeft -= local.batchSize();
-      double loss = model.lossAndGradient(parameters, batch, gradient);
+      double loss = model.engine().lossAndGradient(parameters, batch, gradient);
       if (!Double.isFinite(loss)) {
         throw new TrainingDivergedException(step, loss);
       }
@@ -222,7 +206,7 @@ public final class TrainingEngine implements AutoCloseable {
       progress.stepDone(step, steps, loss);
     }
     return new TrainingResult(
-        headOnly ? frozen.replaced(base, parameters) : parameters,
+        frozen == null ? parameters : config.layout().withTrainableValues(base, parameters),
         data.trainingCount(),
         steps,
         lossSum / steps);
@@ -245,14 +229,8 @@ public final class TrainingEngine implements AutoCloseable {
     if (examples.count() == 0) {
       return evaluator.evaluation();
     }
-    boolean headOnly = FrozenFeatures.serve(config);
-    float[] used = headOnly ? head(parameters, examples, checkNotCancelled) : parameters;
-    LanguageModelEngine model =
-        headOnly
-            ? frozen
-            : config.base() != null
-                ? trainingEngine(batchSize)
-                : evaluating.computeIfAbsent(batchSize, size -> engines.open(config, size, false));
+    Loaded model = load(parameters, batchSize, false);
+    encodeAhead(() -> examples, checkNotCancelled);
     TokenBatch batch = TokenBatch.of(config, batchSize);
     for (int first = 0; first < examples.count(); first += batchSize) {
       checkNotCancelled.run();
@@ -260,7 +238,7 @@ public final class TrainingEngine implements AutoCloseable {
       for (int i = 0; i < batchSize && first + i < examples.count(); i++) {
         examples.fill(first + i, batch, i);
       }
-      evaluator.add(model, used, batch);
+      evaluator.add(model.engine(), model.parameters(), batch);
       progress.accept(evaluator.evaluation().targetCount());
     }
     return evaluator.evaluation();
@@ -268,11 +246,10 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** The model in use on one text at a time, until the engine's next task. */
   public RecordModel byRecord(float[] base, RecordExamples texts) {
-    boolean headOnly = FrozenFeatures.serve(config);
-    float[] parameters = headOnly ? frozen().use(base) : base.clone();
-    LanguageModelEngine model = headOnly ? frozen : trainingEngine(1);
-    Layout layout = headOnly ? frozen.layout() : config.layout();
-    return new TextRecordModel(config, model, layout, parameters, texts, classWeights(job().local()));
+    ClassWeights weights = classWeights(job().local());
+    Loaded model = load(base, 1, true);
+    return new TextRecordModel(
+        config, model.engine(), model.layout(), model.parameters().clone(), texts, weights);
   }
 
   private ClassWeights classWeights(LocalTraining local) {
@@ -292,7 +269,8 @@ public final class TrainingEngine implements AutoCloseable {
    */
   public void encode(
       float[] base, Examples examples, Runnable progress, ObjIntConsumer<float[]> each) {
-    float[] unusedHead = head(base, examples, progress);
+    load(base, 1, false);
+    encodeAhead(() -> examples, progress);
     TokenBatch one = TokenBatch.of(config, 1);
     for (int i = 0; i < examples.count(); i++) {
       one.clear();
@@ -303,35 +281,32 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Scores single texts with the model in use, until the engine's next task. */
   public TextScorer scorer(float[] parameters) {
-    if (FrozenFeatures.serve(config)) {
-      return new TextScorer(config, frozen(), frozen().use(parameters));
-    }
-    return new TextScorer(
-        config,
-        config.base() != null
-            ? trainingEngine(1)
-            : evaluating.computeIfAbsent(1, size -> engines.open(config, size, false)),
-        parameters);
+    Loaded model = load(parameters, 1, false);
+    return new TextScorer(config, model.engine(), model.parameters());
   }
 
-  private FrozenHead frozen() {
-    if (frozen == null) {
-      frozen = new FrozenHead(config, new FrozenFeatures(config, featureBytes));
+  /** An engine with the parameters that it takes: the caller's own array, or only its head. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Loaded(LanguageModelEngine engine, Layout layout, float[] parameters) {}
+
+  private Loaded load(float[] parameters, int batchSize, boolean trains) {
+    if (frozen == null && FrozenHead.serves(config)) {
+      frozen = FrozenHead.open((TransformerConfig) config, () -> engines.open(config, 1, true));
     }
-    return frozen;
+    if (frozen != null) {
+      return new Loaded(frozen, frozen.layout(), frozen.use(parameters));
+    }
+    LanguageModelEngine engine =
+        trains || config.base() != null
+            ? trainingEngine(batchSize)
+            : evaluating.computeIfAbsent(batchSize, size -> engines.open(config, size, false));
+    return new Loaded(engine, config.layout(), parameters);
   }
 
-  /**
-   * Takes up the frozen part of a model, and encodes texts ahead where there are threads for it.
-   *
-   * @return the trained part
-   */
-  private float[] head(float[] parameters, Examples examples, Runnable checkNotCancelled) {
-    float[] head = frozen().use(parameters);
-    if (encodingThreads > 1) {
-      frozen.prepare(examples, encodingThreads, checkNotCancelled);
+  private void encodeAhead(Supplier<Examples> examples, Runnable checkNotCancelled) {
+    if (frozen != null && encodingThreads > 1) {
+      frozen.prepare(examples.get(), encodingThreads, checkNotCancelled);
     }
-    return head;
   }
 
   /**
@@ -366,7 +341,7 @@ public final class TrainingEngine implements AutoCloseable {
       training = null;
     }
     if (training == null) {
-      training = FrozenImageHead.over(engines.open(config, batchSize, true), config);
+      training = engines.open(config, batchSize, true);
       trainingBatch = batchSize;
     }
     return training;

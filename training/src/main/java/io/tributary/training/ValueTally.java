@@ -21,18 +21,18 @@ final class ValueTally {
     this.labels = new MatchCounter(head.classes());
   }
 
-  /** Adds a slot, whose logits begin at {@code from}. */
-  void add(float[] logits, int from, TokenBatch batch, int slot) {
+  /** Adds a slot's logits. */
+  void add(float[] logits, TokenBatch batch, int slot) {
     texts++;
     for (int i = 0; i < head.classes(); i++) {
-      loss += LogitLoss.of(head).value(logits[from + i], batch.value(slot, i)) / head.classes();
+      loss += LogitLoss.of(head).value(logits[i], batch.value(slot, i)) / head.classes();
     }
     if (head.kind() == HeadRules.Kind.MULTI_LABEL) {
-      labels.addLabels(i -> batch.value(slot, i) > 0, i -> logits[from + i] > 0);
+      labels.addLabels(i -> batch.value(slot, i) > 0, i -> logits[i] > 0);
       return;
     }
     double label = batch.value(slot, 0);
-    double answer = logits[from];
+    double answer = logits[0];
     moments[0] += label;
     moments[1] += label * label;
     moments[2] += answer;

@@ -7,12 +7,30 @@ import static org.assertj.core.api.Assertions.within;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
 class AnswerEvaluatorTest {
   private static final TransformerConfig WORDS = new TransformerConfig(3, 4, 1, 1, 4, 2);
+
+  /** Its logits are its parameters. */
+  private static final LanguageModelEngine ECHO =
+      new LanguageModelEngine() {
+        @Override
+        public float[] logits(float[] parameters, TokenBatch batch) {
+          return parameters;
+        }
+
+        @Override
+        public double lossAndGradient(float[] parameters, TokenBatch batch, float[] gradient) {
+          throw new AssertionError("an evaluation needs no gradient");
+        }
+
+        @Override
+        public void close() {}
+      };
 
   @Test
   void addsUpLossAndRightAnswersOfTargetsAlone() {
@@ -26,7 +44,7 @@ class AnswerEvaluatorTest {
       0, (float) Math.log(6), 0 // p(0) = 1/8: wrong
     };
     AnswerEvaluator judge = new AnswerEvaluator(WORDS, 2);
-    judge.add(logits, batch);
+    judge.add(ECHO, logits, batch);
     Evaluation evaluation = judge.evaluation();
     assertThat(evaluation.totalLoss()).isCloseTo(Math.log(2) + Math.log(8), within(1e-6));
     assertThat(evaluation.targetCount()).isEqualTo(2);
@@ -46,7 +64,7 @@ class AnswerEvaluatorTest {
     TokenBatch batch = TokenBatch.of(config, 2);
     batch.setLabel(1, 1);
     AnswerEvaluator judge = new AnswerEvaluator(config, 2);
-    judge.add(new float[] {5, 5, 0, (float) Math.log(3)}, batch);
+    judge.add(ECHO, new float[] {5, 5, 0, (float) Math.log(3)}, batch);
     assertThat(judge.evaluation().totalLoss()).isCloseTo(Math.log(4 / 3.0), within(1e-6));
     assertThat(judge.evaluation().targetCount()).isEqualTo(1);
   }
@@ -58,7 +76,7 @@ class AnswerEvaluatorTest {
     batch.setWindow(0, 0, 1, 2);
     assertThat(batch.targetCount()).isEqualTo(3);
     AnswerEvaluator judge = new AnswerEvaluator(config, 1);
-    judge.add(new float[12], batch);
+    judge.add(ECHO, new float[12], batch);
     assertThat(judge.evaluation().targetCount()).isEqualTo(2);
     assertThat(judge.evaluation().totalLoss()).isCloseTo(2 * Math.log(3), within(1e-9));
   }
@@ -70,11 +88,11 @@ class AnswerEvaluatorTest {
     AnswerEvaluator judge = new AnswerEvaluator(WORDS, 1);
     float[] nothing = new float[6];
     Arrays.fill(nothing, Float.NaN);
-    judge.add(nothing, batch);
+    judge.add(ECHO, nothing, batch);
     assertThat(judge.evaluation().totalLoss()).isNaN();
     assertThat(judge.evaluation().rightCount()).isZero();
     batch.setTarget(0, 0, 3);
-    assertThatThrownBy(() -> judge.add(nothing, batch))
+    assertThatThrownBy(() -> judge.add(ECHO, nothing, batch))
         .hasMessageContaining("target 3 is none of the model's 3 answers");
   }
 }

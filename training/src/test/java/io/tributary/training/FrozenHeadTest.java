@@ -17,6 +17,7 @@ import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.frozen.FrozenHead;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -82,7 +83,7 @@ class FrozenHeadTest {
         for (int j = 0; j < 3 && i + j < data.heldOut().count(); j++) {
           data.heldOut().fill(i + j, batch, j);
         }
-        judge.add(engine.logits(whole, batch), batch);
+        judge.add(engine, whole, batch);
       }
     }
     assertThat(onFeatures.meanLoss()).isCloseTo(lossSum / 7, within(1e-5));
@@ -104,8 +105,7 @@ class FrozenHeadTest {
   void theGradientIsThatOfFiniteDifferences() {
     TransformerConfig config = headOnly();
     TokenBatch batch = TinyModel.batch(config, 4, 2);
-    try (FrozenHead head =
-        new FrozenHead(config, new FrozenFeatures(config, FrozenFeatures.MAX_BYTES))) {
+    try (FrozenHead head = FrozenHead.open(config, () -> ModelEngines.open(config, 1, true))) {
       float[] values = head.use(TinyModel.weights(config, 1));
       float[] gradient = new float[values.length];
       double loss = head.lossAndGradient(values, batch, gradient);
@@ -127,19 +127,15 @@ class FrozenHeadTest {
   void whatIsKeptChangesNoBit() {
     TransformerConfig config = headOnly();
     float[] base = TinyModel.weights(config, 1);
-    float[] kept = trained(config, base, FrozenFeatures.MAX_BYTES, 1);
-    assertThat(trained(config, base, 0, 1)).isEqualTo(kept);
-    assertThat(trained(config, base, 600, 1)).as("room for some").isEqualTo(kept);
-    assertThat(trained(config, base, FrozenFeatures.MAX_BYTES, 2)).as("ahead").isEqualTo(kept);
-    assertThat(trained(config, base, 600, 2)).as("some of them ahead").isEqualTo(kept);
-  }
-
-  private static float[] trained(TransformerConfig config, float[] base, long bytes, int threads) {
-    try (TrainingEngine trainer =
-        new TrainingEngine(1, threads, ModelEngines::open, bytes).use(config)) {
-      return trainer
-          .train(base, data(), LOCAL, RATE, 5, (step, steps, loss) -> {}, () -> {})
-          .parameters();
+    float[] kept;
+    try (TrainingEngine trainer = new TrainingEngine().use(config);
+        TrainingEngine other = new TrainingEngine().use(config)) {
+      kept = train(trainer, base);
+      assertThat(train(trainer, base)).as("again").isEqualTo(kept);
+      assertThat(train(other, base)).as("by another's vectors").isEqualTo(kept);
+    }
+    try (TrainingEngine trainer = new TrainingEngine(1, 2).use(config)) {
+      assertThat(train(trainer, base)).as("ahead").isEqualTo(kept);
     }
   }
 
@@ -154,10 +150,14 @@ class FrozenHeadTest {
         float[] other = base.clone();
         int at = (int) layout.tensor(tensor).offset() + (tensor.startsWith("token") ? 'o' * 4 : 0);
         other[at] += 1;
+        float[] expected; // its engine is closed first, so that the two share no vector
         try (TrainingEngine fresh = new TrainingEngine().use(config)) {
-          float[] expected = train(fresh, other);
-          assertThat(train(trainer, other)).as(tensor).isEqualTo(expected);
+          expected = train(fresh, other);
         }
+        assertThat(train(trainer, other)).as(tensor).isEqualTo(expected);
+        assertThat(layout.trainableValues(expected))
+            .as(tensor)
+            .isNotEqualTo(layout.trainableValues(train(trainer, base)));
       }
     }
   }
@@ -170,11 +170,10 @@ class FrozenHeadTest {
 
   @Test
   void servesWhereNothingButAClassifierIsTrained() {
-    assertThat(FrozenFeatures.serve(headOnly())).isTrue();
-    assertThat(FrozenFeatures.serve(config(HeadRules.Pooling.MEAN, TuningRules.Kind.FULL)))
+    assertThat(FrozenHead.serves(headOnly())).isTrue();
+    assertThat(FrozenHead.serves(config(HeadRules.Pooling.MEAN, TuningRules.Kind.FULL))).isFalse();
+    assertThat(FrozenHead.serves(config(HeadRules.Pooling.MEAN, TuningRules.Kind.BIAS_ONLY)))
         .isFalse();
-    assertThat(FrozenFeatures.serve(config(HeadRules.Pooling.MEAN, TuningRules.Kind.BIAS_ONLY)))
-        .isFalse();
-    assertThat(FrozenFeatures.serve(TinyModel.CONFIG)).isFalse();
+    assertThat(FrozenHead.serves(TinyModel.CONFIG)).isFalse();
   }
 }

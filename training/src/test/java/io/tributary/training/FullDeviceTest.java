@@ -86,7 +86,8 @@ class FullDeviceTest {
     float[] parameters = new float[MODEL.layout().parameterCount()];
     return new PrivateSteps(
         JOB,
-        new TextRecordModel(MODEL, engine, MODEL.layout(), parameters, new Texts(), ClassWeights.NONE),
+        new TextRecordModel(
+            MODEL, engine, MODEL.layout(), parameters, new Texts(), ClassWeights.NONE),
         IntStream.of(lengths).mapToObj(length -> new int[] {length}).toArray(int[][]::new),
         (row, failure) -> failedRows.add(row));
   }
@@ -149,7 +150,8 @@ class FullDeviceTest {
     NoisySum expected = new NoisySum(count, 0.01, 1);
     try (FineTuningEngine engine = new FineTuningEngine(config)) {
       Texts texts = new Texts();
-      RecordModel model = new TextRecordModel(config, engine, config.layout(), weights, texts, ClassWeights.NONE);
+      RecordModel model =
+          new TextRecordModel(config, engine, config.layout(), weights, texts, ClassWeights.NONE);
       for (int length : new int[] {4, 6, 9}) {
         model.offerGradient(length, new SplittableRandom(1), found);
       }

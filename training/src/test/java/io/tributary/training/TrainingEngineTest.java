@@ -160,16 +160,12 @@ class TrainingEngineTest {
       ExampleSource some =
           new NextTokenExamples(TextTokens.ofBytes(TinyModel.text(bytes)), 6, 0.1, 1);
       AtomicInteger sequences = new AtomicInteger();
-      try (TrainingEngine counted =
-          new TrainingEngine(
-                  1,
-                  1,
-                  (config, batchSize, forTraining) -> {
-                    opened.add(batchSize);
-                    return new CountingEngine(CONFIG, batchSize, sequences);
-                  },
-                  0)
-              .use(CONFIG)) {
+      try (TrainingEngine counted = new TrainingEngine().use(CONFIG)) {
+        counted.computeWith(
+            (config, batchSize, forTraining) -> {
+              opened.add(batchSize);
+              return new CountingEngine(CONFIG, batchSize, sequences);
+            });
         assertThat(counted.evaluate(parameters, some, done -> {}, () -> {}).targetCount())
             .isEqualTo(some.heldOutTargets());
       }

@@ -59,7 +59,12 @@ final class Batches {
    * @param answers the file to which an evaluation writes, or null
    */
   record Plan(
-      ModelConfig model, List<Double> frequencies, List<Double> classWeights, long examples, long batches, String answers) {}
+      ModelConfig model,
+      List<Double> frequencies,
+      List<Double> classWeights,
+      long examples,
+      long batches,
+      String answers) {}
 
   /** Makes the next batch, of so many examples. */
   private interface Source {
@@ -182,7 +187,9 @@ final class Batches {
     }
     return new Plan(
         model,
-        frequencies, classWeights.byClass(), examples,
+        frequencies,
+        classWeights.byClass(),
+        examples,
         count(),
         evaluates ? exchange.resolve(ANSWERS).toString() : null);
   }
@@ -228,15 +235,10 @@ final class Batches {
     return values;
   }
 
-  /**
-   * Floats: each picture with its label; then a byte for each value of each dropout.
-   */
+  /** Floats: each picture with its label; then a byte for each value of each dropout. */
   private ByteBuffer pictures(
-      TableConfig config,
-      ScaledRows rows,
-      int[] chosen,
-      
-      RandomGenerator dropout) {
+      TableConfig config, ScaledRows rows, int[] chosen, RandomGenerator dropout) {
+
     long drawn = dropout == null ? 0 : dropouts(config).stream().mapToLong(Dropout::width).sum();
     ByteBuffer values = ofBytes(chosen.length * (4 * (config.inputs() + 1L) + drawn));
     var floats = values.asFloatBuffer();

@@ -29,9 +29,7 @@ final class ChatTasks {
                     data.textRecords(),
                     List.of(),
                     List::of,
-                    (weights, work) ->
-                        work.accept(
-                            engine.use(job).byRecord(weights, records))));
+                    (weights, work) -> work.accept(engine.use(job).byRecord(weights, records))));
   }
 
   /** The same for the site's own eyes. */

@@ -53,8 +53,7 @@ final class ImageTasks {
         () ->
             ModelTrainer.unusable(
                 "images", IntStream.range(0, all.count()).filter(image -> !images.isUsable(image))),
-        (weights, work) ->
-            work.accept(engine.use(job).byRecord(weights, images)));
+        (weights, work) -> work.accept(engine.use(job).byRecord(weights, images)));
   }
 
   private static SiteImages images(SiteData data) {

@@ -248,8 +248,7 @@ public final class ModelTrainer implements LocalTrainer {
           () ->
               unusable(
                   "texts", IntStream.range(0, all.count()).filter(text -> !texts.isUsable(text))),
-          (weights, work) ->
-              work.accept(engine.use(job).byRecord(weights, texts)));
+          (weights, work) -> work.accept(engine.use(job).byRecord(weights, texts)));
     } catch (IllegalArgumentException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }

@@ -265,6 +265,9 @@ class TorchTrainerTest {
         "model: {preset: cnn, width: 8} | "
             + PICTURES
             + " | batch-size: 7, epochs: 2, optimizer: sgd, learning-rate: 0.003, class-weights: {spot: 3}",
+        "model: {SMALL, stack: encoder, head: {kind: classification}} | "
+            + MESSAGES
+            + " | batch-size: 7, steps: 5, optimizer: sgd, learning-rate: 0.01, class-weights: {bill: 3}",
       })
   void aWholeTaskWithProximalTermAndCorrectionGivesTheSameUpdate(
       String model, String data, String local) {

@@ -381,7 +381,7 @@ public record JobSpec(
     } else if (tags && privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD) {
       throw new IllegalArgumentException(
           "local.class-weights weighs whole records under privacy.protect record, but a tagger's text has many classes: leave it out");
-    } else if ( !data.classNames().containsAll(weights.keySet())) {
+    } else if (!data.classNames().containsAll(weights.keySet())) {
       throw new IllegalArgumentException(
           "local.class-weights names %s but the classes are %s"
               .formatted(weights.keySet(), data.classNames()));

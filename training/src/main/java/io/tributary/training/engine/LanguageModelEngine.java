@@ -1,6 +1,7 @@
 package io.tributary.training.engine;
 
 import io.tributary.common.model.TextModelConfig;
+import java.util.function.ObjIntConsumer;
 
 /**
  * What training, evaluation and generation need from a numerical engine: logits of a batch, and
@@ -34,6 +35,21 @@ public interface LanguageModelEngine extends AutoCloseable {
    *     next call
    */
   float[] logits(float[] parameters, TokenBatch batch);
+
+  /**
+   * Gives the logits of each slot that has a target, with that slot. Of several predicted tokens it
+   * gives only the next.
+   */
+  default void logitsAtTargets(float[] parameters, TokenBatch batch, ObjIntConsumer<float[]> each) {
+    float[] all = logits(parameters, batch);
+    float[] own = new float[all.length / batch.slots()];
+    for (int slot = 0; slot < Math.min(batch.slots(), batch.rows()); slot++) {
+      if (batch.target(slot) != TokenBatch.NO_TARGET) {
+        System.arraycopy(all, slot * own.length, own, 0, own.length);
+        each.accept(own, slot);
+      }
+    }
+  }
 
   @Override
   void close();

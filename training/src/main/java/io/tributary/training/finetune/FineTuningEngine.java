@@ -126,9 +126,8 @@ public final class FineTuningEngine implements ImageEncoder {
     return all;
   }
 
-  /**
-   * Gives the logits of each slot that has a target, with that slot; they are never all in memory.
-   */
+  /** The logits are never all in memory. */
+  @Override
   public void logitsAtTargets(float[] parameters, TokenBatch batch, ObjIntConsumer<float[]> each) {
     answer(parameters, batch, true, each);
   }
@@ -151,14 +150,13 @@ public final class FineTuningEngine implements ImageEncoder {
   }
 
   @Override
-  public float[] encode(float[] parameters, TokenBatch one) {
+  public void encode(float[] parameters, TokenBatch one, float[] into) {
     space.load(parameters, KeptActivations.NONE);
     Tensor vector = inputs.forward(MicroBatch.of(space.sizes, one, false).get(0));
-    FloatBuffer both = FloatBuffer.allocate(vector.columns() + head.answers());
+    FloatBuffer both = FloatBuffer.wrap(into);
     space.backend.read(vector, (values, row) -> both.put(values));
     space.backend.read(head.forward(vector), (logits, row) -> both.put(logits));
     space.parameters.release();
-    return both.array();
   }
 
   @Override

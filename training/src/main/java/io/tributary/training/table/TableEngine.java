@@ -212,8 +212,7 @@ public final class TableEngine implements AutoCloseable {
   }
 
   /** Computes the loss of a batch, and gives the network its gradient by the outputs. */
-  private double meanLoss(
-      TableNetwork network, float[][] batch, int n, ClassWeights classWeights) {
+  private double meanLoss(TableNetwork network, float[][] batch, int n, ClassWeights classWeights) {
     float[][] outputs = network.forward(batch, n);
     double mean = 0;
     for (int r = 0; r < n; r++) {

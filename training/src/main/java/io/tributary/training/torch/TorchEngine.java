@@ -81,18 +81,14 @@ public final class TorchEngine implements ImageEncoder {
   }
 
   @Override
-  public float[] encode(float[] parameters, TokenBatch one) {
+  public void encode(float[] parameters, TokenBatch one, float[] into) {
     String output =
         Architecture.of(config).map(Architecture::output).orElse(ModelTensors.CLASSIFIER);
-    int classes = config.head().classes();
-    float[] both =
-        new float[config.layout().tensor(ModelTensors.weight(output)).size() / classes + classes];
     model.ask(
         "encode",
         Map.of("examples", examples(one, 0, slot -> 0), "output", output),
         parameters,
-        both);
-    return both;
+        into);
   }
 
   @Override
@@ -113,12 +109,7 @@ public final class TorchEngine implements ImageEncoder {
     model.ask("trial", model.trial(trains), parameters, TorchProcess.NOTHING);
   }
 
-  /** Whether it is a language model, whose logits are too many to fetch. */
-  public boolean scoresItself() {
-    return config.head().languageModel();
-  }
-
-  /** Scores a language model. */
+  /** Scores a language model, whose logits are too many to fetch. */
   public Score score(float[] parameters, TokenBatch batch) {
     JsonNode answer =
         model.ask(

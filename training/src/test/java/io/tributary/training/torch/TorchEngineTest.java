@@ -187,7 +187,7 @@ class TorchEngineTest {
     try (TorchEngine torch = torch(config)) {
       loss = torch.lossAndGradient(weights, data.batch(), gradient);
       torch.trial(weights, false);
-      if (torch.scoresItself()) {
+      if (config.head().languageModel()) {
         assertThat(torch.score(weights, data.batch()).loss() / data.batch().targetCount())
             .isCloseTo(loss, within(1e-4));
         assertFindsPlantedRightTokens(torch, config, weights);
