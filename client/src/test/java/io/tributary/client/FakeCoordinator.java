@@ -10,6 +10,7 @@ import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ChunkSource;
 import io.tributary.common.wire.Manifest;
+import io.tributary.common.wire.Registrar;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
@@ -66,6 +67,7 @@ public final class FakeCoordinator implements AutoCloseable {
               homes.add(caller.homeId());
               return CompletableFuture.completedFuture(new Peer());
             },
+            Registrar.NONE,
             Clock.systemUTC());
   }
 

@@ -116,7 +116,8 @@ class SitePolicyTest {
             null,
             new UpdateTerms(job, null, WireLimits.DEFAULT),
             null,
-            null);
+            null,
+            false);
     Callable<String> fortyMinutes =
         () ->
             new JobMeter(

@@ -31,6 +31,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -225,7 +226,8 @@ class PageIT {
                         Sheet.row(
                             Sheet.Cell.of(evil, Sheet.Look.JOB), evil + "\n\ndata:[]\n\n")))));
     try (Browser browser = new Browser();
-        PageServer server = PageServer.start(directory, 0, new Shown(() -> sheet))) {
+        PageServer server =
+            PageServer.start(directory, 0, Optional.empty(), new Shown(() -> sheet))) {
       assertThat(server.port()).isPositive();
       for (String url :
           List.of(
@@ -276,7 +278,7 @@ class PageIT {
                           .toList())));
         };
     try (Browser browser = new Browser();
-        PageServer server = PageServer.start(directory, 0, new Shown(sheets))) {
+        PageServer server = PageServer.start(directory, 0, Optional.empty(), new Shown(sheets))) {
       browser.open(PageServer.link(directory, false));
       browser.await("site-0");
       browser.value("document.querySelector('tr:nth-child(1000)').scrollIntoView()");

@@ -132,11 +132,6 @@ public final class PageServer implements AutoCloseable {
     this.sheets = new LiveSheets(subject);
   }
 
-  /** Listens on loopback alone. */
-  public static PageServer start(Path home, int port, Subject subject) throws IOException {
-    return start(home, port, Optional.empty(), subject);
-  }
-
   /**
    * Listens for a home that the caller holds.
    *

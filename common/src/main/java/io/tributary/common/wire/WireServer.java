@@ -97,20 +97,10 @@ public final class WireServer implements AutoCloseable {
    *     connection, at once or after having asked others, within {@link
    *     WireLimits#handshakeTimeoutMillis}; a {@link ProtocolException} refuses the site with its
    *     code and message
+   * @param registrar issues, renews and revokes certificates
    * @param clock by which certificates are in date
    * @throws UserErrorException when the address cannot be listened on
    */
-  public static WireServer start(
-      InetSocketAddress address,
-      SslContext tls,
-      WireLimits limits,
-      String software,
-      Function<Caller, CompletableFuture<WireListener>> admission,
-      Clock clock) {
-    return start(address, tls, limits, software, admission, Registrar.NONE, clock);
-  }
-
-  /** The same for a federation whose certificates are issued, renewed and revoked. */
   public static WireServer start(
       InetSocketAddress address,
       SslContext tls,

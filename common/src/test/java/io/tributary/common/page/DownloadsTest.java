@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,7 +63,10 @@ class DownloadsTest {
             Role.OPERATOR);
     server =
         PageServer.start(
-            home, 0, new Offering(new Audit(home, null, null, Clock.systemUTC()), List.of(file)));
+            home,
+            0,
+            Optional.empty(),
+            new Offering(new Audit(home, null, null, Clock.systemUTC()), List.of(file)));
     pass =
         post(
                 "v1/pass",

@@ -69,6 +69,7 @@ class WireServerTest {
         limits,
         "test 1",
         this::admit,
+        Registrar.NONE,
         Clock.systemUTC());
   }
 
@@ -347,6 +348,7 @@ class WireServerTest {
               }
               return admit(caller);
             },
+            Registrar.NONE,
             Clock.systemUTC());
     connect("north", new RecordingListener());
     assertThat(failureOf(dial("south", federation.site("south"), new RecordingListener())))
@@ -362,7 +364,13 @@ class WireServerTest {
     assertThatThrownBy(
             () ->
                 WireServer.start(
-                    taken, tls, WireLimits.DEFAULT, "test 1", this::admit, Clock.systemUTC()))
+                    taken,
+                    tls,
+                    WireLimits.DEFAULT,
+                    "test 1",
+                    this::admit,
+                    Registrar.NONE,
+                    Clock.systemUTC()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("cannot listen on")
         .hasMessageContaining(":" + server.port())

@@ -61,6 +61,7 @@ class WireTransferTest {
             LIMITS,
             "test 1",
             caller -> CompletableFuture.completedFuture(atServer),
+            Registrar.NONE,
             Clock.systemUTC());
     client = new WireClient(Clock.systemUTC());
   }

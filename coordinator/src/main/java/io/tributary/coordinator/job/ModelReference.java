@@ -21,9 +21,4 @@ public record ModelReference(
     Path weights,
     Manifest manifest,
     Path offered,
-    Optional<AnalysisState.Header> analysis) {
-  /** A trained model. */
-  public ModelReference(int round, String digest, Path weights, Manifest manifest, Path offered) {
-    this(round, digest, weights, manifest, offered, Optional.empty());
-  }
-}
+    Optional<AnalysisState.Header> analysis) {}

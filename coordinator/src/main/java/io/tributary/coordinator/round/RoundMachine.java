@@ -79,12 +79,10 @@ public final class RoundMachine {
   private final RoundPlan plan;
   private final boolean outlastsLostSites;
 
-  /** Makes the machine of one round. */
-  public RoundMachine(RoundPlan plan) {
-    this(plan, false);
-  }
-
-  /** The same; if it outlasts lost sites, an attempt that has lost one does not count. */
+  /**
+   * Makes the machine of one round. If it outlasts lost sites, an attempt that has lost one does
+   * not count.
+   */
   public RoundMachine(RoundPlan plan, boolean outlastsLostSites) {
     this.plan = plan;
     this.outlastsLostSites = outlastsLostSites;

@@ -66,7 +66,7 @@ class RoundResumePropertyTest {
 
     Survivor(RoundPlan plan, int sites) {
       this.plan = plan;
-      this.machine = new RoundMachine(plan);
+      this.machine = new RoundMachine(plan, false);
       this.connected.addAll(Rounds.sites(sites));
       restart();
     }

@@ -84,7 +84,7 @@ final class Rounds {
     final List<RoundEffect> allEffects = new ArrayList<>();
 
     Play(RoundPlan plan, int connected) {
-      machine = new RoundMachine(plan);
+      machine = new RoundMachine(plan, false);
       state = machine.initial();
       take(new RoundEvent.Began(now, sites(connected)));
     }

@@ -24,15 +24,6 @@ public record TaskOrder(
     Masking masking,
     String context,
     boolean oldMetrics) {
-  public TaskOrder(
-      TaskId id,
-      Digest jobDigest,
-      Manifest model,
-      UpdateTerms terms,
-      Masking masking,
-      String context) {
-    this(id, jobDigest, model, terms, masking, context, false);
-  }
 
   public TaskOrder masked(Masking with, String within) {
     return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics);

@@ -46,7 +46,8 @@ final class OutboxTest {
         Manifest.of(ByteBuffer.wrap(new byte[] {1}), 1),
         new UpdateTerms(job, new LocalPlan(123, 5, 77), TestJobs.LIMITS),
         null,
-        null);
+        null,
+        false);
   }
 
   private ReadyUpdate put(Outbox outbox, int attempt) throws IOException {

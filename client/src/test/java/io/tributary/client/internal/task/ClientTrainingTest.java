@@ -99,7 +99,8 @@ final class ClientTrainingTest {
         Manifest.of(ByteBuffer.wrap(model()), model().length),
         new UpdateTerms(job, PLAN, TestJobs.LIMITS),
         null,
-        null);
+        null,
+        false);
   }
 
   private ModelDownload received(TaskOrder order) throws IOException {

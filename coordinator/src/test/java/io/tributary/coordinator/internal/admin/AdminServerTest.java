@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -76,6 +77,7 @@ class AdminServerTest {
         PageServer.start(
             home,
             0,
+            Optional.empty(),
             new AdminServer(
                 desk, null, null, null, new AdminServer.Books(Audit.NONE, null, home, home, null)));
   }
@@ -229,7 +231,7 @@ class AdminServerTest {
   @Test
   void namesAPortInUse() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      assertThatThrownBy(() -> PageServer.start(home, taken.getLocalPort(), null))
+      assertThatThrownBy(() -> PageServer.start(home, taken.getLocalPort(), Optional.empty(), null))
           .isInstanceOf(UserErrorException.class)
           .hasMessageContaining("admin port " + taken.getLocalPort());
     }
