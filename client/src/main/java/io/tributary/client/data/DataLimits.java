@@ -30,12 +30,23 @@ public record DataLimits(
     int maxLabelChars,
     int maxProblems) {
 
+  /** More than there are human genes. */
+  private static final int MAX_COLUMNS = 100_000;
+
   /** For a heap of this size. */
   public static DataLimits forHeap(long heapBytes) {
     return new DataLimits(
-        1L << 30, heapBytes, 100_000, 32, 4L << 30, 2_000_000, 4 << 20,
-        100_000, // more columns than there are human genes
-        10_000, 200, 100);
+        1L << 30,
+        heapBytes,
+        100_000,
+        32,
+        4L << 30,
+        2_000_000,
+        4 << 20,
+        MAX_COLUMNS,
+        10_000,
+        200,
+        100);
   }
 
   /** For the heap of this process. */
