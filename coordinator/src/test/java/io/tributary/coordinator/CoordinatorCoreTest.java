@@ -258,7 +258,7 @@ class CoordinatorCoreTest {
     JobView first = now(core.jobs().submitOrGoOn(job("a")));
     assertThat(now(core.jobs().submitOrGoOn(job("a"))).runId()).isEqualTo(first.runId());
     assertThatThrownBy(() -> now(core.jobs().submitOrGoOn(job("a").with(4, 2, job("a").round()))))
-        .hasMessageContaining("already has a job a that is not the same as this one, running");
+        .hasMessageContaining("already has a job a that is not the same as this one, waiting");
     JobView paused = now(core.jobs().pause("a"));
     assertThat(paused.state()).isEqualTo("paused");
     core(ledger, CoordinatorCore.Options.DEFAULT);

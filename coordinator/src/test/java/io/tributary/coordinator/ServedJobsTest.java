@@ -115,7 +115,9 @@ class ServedJobsTest {
         .isInstanceOfSatisfying(
             UserErrorException.class,
             e -> assertThat(e.kind()).isEqualTo(UserErrorException.Kind.REFUSED))
-        .hasMessageContaining("already has a job first, running: give the new one another name");
+        // It has no sites, so it waits as soon as its initial model is written.
+        .hasMessageMatching(
+            ".*already has a job first, (running|waiting): give the new one another name");
     assertThatThrownBy(() -> now(server.jobs().show("third")))
         .hasMessageContaining("there is no job third here");
     List<String> trained = new ArrayList<>();
