@@ -19,6 +19,7 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.TaskRefusedException;
@@ -163,10 +164,18 @@ public record DataReport(
         job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null);
     if (governed) {
       problems.addAll(TaskAdmission.privateFindings(site, job, data));
+      problems.addAll(DataFindings.ofSharedPersons(SiteDatasets.of(config), job, data));
     }
     DataForJob forJob = job == null || governed ? null : forJob(site, job, data);
     DataProblems.ofEmpty(null, reading.emptyTexts()).ifPresent(problems::add);
-    problems.addAll(DataFindings.ofTexts(job, data, copies, chats, forJob));
+    problems.addAll(DataProblems.ofCopies(copies));
+    if (chats != null) {
+      chats.warnings().stream().map(DataProblems::warning).forEach(problems::add);
+    }
+    if (forJob != null) {
+      problems.addAll(DataFindings.ofPlan(forJob));
+      problems.addAll(DataFindings.of(job, data));
+    }
     problems.sort(Comparator.comparing(DataProblem::severity).reversed());
     return new DataReport(
         reading.source().path(),

@@ -14,6 +14,7 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Word;
@@ -111,6 +112,7 @@ public record TableReport(
   public static TableReport of(SiteConfig config, JobSpec job) {
     SiteConfig site = config.forDataset(job == null ? null : job.dataset());
     Table table = Table.read(site.data(), DataLimits.standard());
+    SiteData data = new SiteData(table, null);
     List<Column> columns = new ArrayList<>();
     for (Table.Column column : table.columns()) {
       DoubleSummaryStatistics numbers = column.numbers();
@@ -155,7 +157,8 @@ public record TableReport(
       problems.addAll(AnalysisExplanation.problems(site, job, read));
       proposals = read.proposals();
     } else if (job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
-      problems.addAll(TaskAdmission.privateFindings(site, job, new SiteData(table, null)));
+      problems.addAll(TaskAdmission.privateFindings(site, job, data));
+      problems.addAll(DataFindings.ofSharedPersons(SiteDatasets.of(config), job, data));
       if (job.modelConfig()
           instanceof TableConfig model) { // why rows are of no use; none makes the site refuse
         TableReading reading = new TableReading(table, IntStream.range(0, table.rows()), model);
@@ -170,16 +173,16 @@ public record TableReport(
         proposals = reading.proposals();
       }
     } else if (job != null) {
-      SiteData data = new SiteData(table, null);
+
       boolean oneClass = site.policy().oneClass();
       examples = job.data().features() == null ? null : data.examples(job, oneClass, problems::add);
       if (examples != null) {
         training = examples.training().count();
         heldOut = examples.heldOut().count();
-      } else if (job.finetunesOnImages()) {
-        problems.addAll(DataFindings.ofImages(job, data));
+      } else {
+        problems.addAll(DataFindings.of(job, data));
         DataForJob planned = DataForJob.of(job, data);
-        if (planned.refusal() == null) {
+        if (planned.trainingExamples() != null) {
           training = Math.toIntExact(planned.trainingExamples());
           heldOut = Math.toIntExact(planned.predictions());
         }

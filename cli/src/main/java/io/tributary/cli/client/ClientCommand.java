@@ -347,12 +347,13 @@ final class ClientCommand extends Noun {
       } catch (TaskRefusedException e) {
         throw UserErrorException.refused("this site would refuse the job: " + e.getMessage(), e);
       }
+      SiteConfig reported = spec == null ? site : all; // a job chooses its data set itself
       if (site.data() != null && site.data().holdsTable()) {
-        TableReport table = TableReport.of(site, spec);
+        TableReport table = TableReport.of(reported, spec);
         output.printCanonical(table, out -> out.print(table.text()));
         return exitCode(table.worst());
       }
-      DataReport report = DataReport.of(site, spec);
+      DataReport report = DataReport.of(reported, spec);
       output.printCanonical(report, out -> out.print(report.text()));
       return exitCode(report.worst());
     }

@@ -11,11 +11,12 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.scoring.FittedScores;
-import io.tributary.client.scoring.ScoringProgress;
-import io.tributary.client.scoring.ScoringSet;
 import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.scoring.TestScores;
-import io.tributary.client.scoring.TestSets;
+import io.tributary.client.sources.JobCorpus;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.RowData;
+import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.ThreadsVariable;
@@ -28,6 +29,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.usage.Require;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.scoring.ScoringProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -163,8 +165,8 @@ final class EvaluateCommand extends Verb {
     return score(
         asked,
         origin,
-        ScoringSet.OfRows.all(
-            table, TestSets.rows(tables.read(data), table, "--data", this::warn)));
+        RowData.testSet(
+            new SiteData(tables.read(data), null), table, "--data " + data, this::warn));
   }
 
   private TestScores onTexts(AskedModel asked) throws IOException {
@@ -179,12 +181,12 @@ final class EvaluateCommand extends Verb {
     Path tokenizer = model.resolve(ModelDirectory.TOKENIZER_FILE);
     LiveLine.show("reading " + data.getFileName());
     SiteData read =
-        TestSets.read(
+        JobCorpus.read(
             job,
             images ? tables.stated().images(data, label) : tables.texts(data, text, label),
             job.model().base() == null && Files.exists(tokenizer) ? tokenizer : null,
             this::warn);
-    ScoringSet.OfTexts texts = TestSets.texts(job, read, data.toString(), this::warn);
+    ScoringSet texts = Datasets.of(job, read).testSet(data.toString(), this::warn);
     TestScores scores = score(asked, origin, texts);
     if (read.conversations().isPresent()) {
       samples.addAll(

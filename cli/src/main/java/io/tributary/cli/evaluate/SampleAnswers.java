@@ -2,7 +2,6 @@ package io.tributary.cli.evaluate;
 
 import io.tributary.cli.Usage;
 import io.tributary.cli.predict.AskedModel;
-import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
@@ -19,6 +18,7 @@ import io.tributary.training.decode.TextGenerator;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.scoring.ScoringProgress;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;

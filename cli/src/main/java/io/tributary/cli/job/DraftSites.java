@@ -10,7 +10,7 @@ import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.Partition;
-import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.TableRows;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -31,7 +31,7 @@ final class DraftSites {
   private final int count;
   private final List<int[]> shares;
   private final String origin;
-  private final SimulatedData.TableRows rows;
+  private final TableRows rows;
   private final boolean isNatural;
 
   /** Takes the sites that a column or the files suggest; otherwise deals the rows evenly. */
@@ -39,14 +39,14 @@ final class DraftSites {
       Table table, Method method, Optional<ColumnProfile> siteColumn, @Nullable Integer stated) {
     this.table = table;
     this.method = method;
-    int files = new SimulatedData.TableRows(table, null, null, null).naturalSites().size();
+    int files = new TableRows(table, null, null, null).naturalSites().size();
     // Where both agree, the files name the sites, as they do in a simulation.
     String column =
         siteColumn
             .filter(found -> found.values().size() != files)
             .map(found -> found.column().name())
             .orElse(null);
-    rows = new SimulatedData.TableRows(table, column, null, null);
+    rows = new TableRows(table, column, null, null);
     Collection<List<Integer>> natural = rows.naturalSites(true).values();
     isNatural =
         natural.size() > 1

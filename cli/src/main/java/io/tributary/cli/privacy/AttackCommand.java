@@ -30,7 +30,7 @@ import io.tributary.simulation.experiment.LeakExperiment;
 import io.tributary.simulation.experiment.OwnJobs;
 import io.tributary.simulation.experiment.PoisoningExperiment;
 import io.tributary.simulation.experiment.Progress;
-import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.TableRows;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -352,8 +352,7 @@ final class AttackCommand extends Verb {
       if (own.modelConfig() instanceof TableConfig) {
         Usage.require(data != null, "the job reads a table: name it by --data FILE");
         Table table = tables.read(data);
-        dataDigest =
-            "-" + new SimulatedData.TableRows(table, null, null, null).digest().substring(0, 8);
+        dataDigest = "-" + new TableRows(table, null, null, null).digest().substring(0, 8);
         corpora.add(OwnJobs.rows(own.name(), own, table));
       } else if (own.model().base() != null && !attacks.isEmpty()) {
         Usage.require(data != null, "the job reads texts: name them by --data FILE");

@@ -20,8 +20,8 @@ import io.tributary.client.recall.RecallTexts;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.client.scoring.SiteComparison;
 import io.tributary.client.scoring.SiteEngine;
-import io.tributary.client.scoring.TestSets;
 import io.tributary.client.sources.DataOptions;
+import io.tributary.client.sources.JobCorpus;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
@@ -197,7 +197,7 @@ final class RecallCommand extends Verb {
     Path tokenizer = job.model().base() == null && Files.exists(beside) ? beside : null;
     DataOptions reading = reading(job);
     Function<Path, SiteData> read =
-        path -> TestSets.read(job, reading.texts(path, text, null), tokenizer, this::warn);
+        path -> JobCorpus.read(job, reading.texts(path, text, null), tokenizer, this::warn);
     SiteData others = unseen == null ? null : read.apply(unseen);
     if (data != null) {
       return RecallTexts.of(job, read.apply(data), requireNonNull(others), this::warn);

@@ -5,7 +5,6 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
-import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
@@ -16,6 +15,8 @@ import io.tributary.simulation.run.Workers;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
+import io.tributary.simulation.virtual.TableRows;
+import io.tributary.training.scoring.ScoringProgress;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,7 +48,7 @@ final class RunPrinter implements RunListener {
   @Override
   public SimulationListener begins(SimulationOptions options) {
     JobSpec job = options.job();
-    if (job.analysis() != null && options.data() instanceof SimulatedData.TableRows rows) {
+    if (job.analysis() != null && options.data() instanceof TableRows rows) {
       RepeatedIds.inAnalysis(rows.table()).forEach(this::warning);
     }
     display =

@@ -21,7 +21,7 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class Records {
   /** The person of a row that names none. */
-  private static final long NOBODY = 0;
+  static final long NOBODY = 0;
 
   private final boolean persons;
   private final long nameless;

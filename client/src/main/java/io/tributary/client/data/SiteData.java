@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -131,6 +132,38 @@ public final class SiteData {
     return dataset;
   }
 
+  /** Returns the table of which it has some or all rows; empty for all other data. */
+  public Optional<Table> table() {
+    return Optional.ofNullable(table);
+  }
+
+  /** Returns the rows that it has of its table. */
+  public IntStream rows() {
+    return rows == null ? IntStream.range(0, table.rows()) : IntStream.of(rows);
+  }
+
+  /** Returns the row at this place among {@link #rows}, counted from 0. */
+  public int row(int place) {
+    return rows == null ? place : rows[place];
+  }
+
+  /**
+   * Returns a hash of the person of each row, text or image that names one in {@code data.person}.
+   * A person has the same hash in every kind of data. A table's files are read again for this.
+   */
+  public LongStream persons() {
+    LongStream all = LongStream.empty();
+    if (images != null) {
+      all = IntStream.range(0, images.count()).mapToLong(image -> images.get(image).person());
+    } else if (dataset != null && dataset.persons() != null) {
+      all = LongStream.of(dataset.persons()).limit(dataset.textCount());
+    } else if (table != null && table.source().person() != null) {
+      long[] ofTable = table.persons();
+      all = rows == null ? LongStream.of(ofTable) : rows().mapToLong(row -> ofTable[row]);
+    }
+    return all.filter(person -> person != Records.NOBODY);
+  }
+
   /** Whether it is a table. */
   public boolean holdsTable() {
     return table != null;
@@ -153,11 +186,7 @@ public final class SiteData {
       }
       known =
           new TableExamples(
-              table,
-              rows == null ? IntStream.range(0, table.rows()) : IntStream.of(rows),
-              job,
-              oneClass,
-              heldOut == null ? heldOutPatients(job) : heldOut);
+              table, rows(), job, oneClass, heldOut == null ? heldOutPatients(job) : heldOut);
       examples.put(key, known);
       known.reading().problems().forEach(findings);
     }
@@ -169,7 +198,7 @@ public final class SiteData {
     if (!holdsPictures() || table.source().person() == null || job.data().heldOutShare() == 0) {
       return null;
     }
-    int[] own = rows == null ? IntStream.range(0, table.rows()).toArray() : rows;
+    int[] own = rows().toArray();
     return Require.checked(
         () ->
             ImageGroups.heldOut(
@@ -267,8 +296,7 @@ public final class SiteData {
    * its table.
    */
   public IntPredicate usable(TableRecords records) {
-    return place ->
-        Arrays.binarySearch(records.reading().usable(), rows == null ? place : rows[place]) >= 0;
+    return place -> Arrays.binarySearch(records.reading().usable(), row(place)) >= 0;
   }
 
   /**
@@ -280,7 +308,7 @@ public final class SiteData {
     same.heldOut = new BitSet();
     Stream.of(split.heldOut())
         .flatMapToInt(IntStream::of)
-        .forEach(row -> same.heldOut.set(rows == null ? row : rows[row]));
+        .forEach(place -> same.heldOut.set(row(place)));
     return same;
   }
 

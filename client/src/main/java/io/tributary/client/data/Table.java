@@ -286,6 +286,19 @@ public final class Table {
     return table;
   }
 
+  /** Reads each row's person from the files, because a column keeps only its first values. */
+  long[] persons() {
+    LongStream.Builder persons = LongStream.builder();
+    Rows.ofTable(
+        source,
+        limits,
+        names -> {
+          int column = Rows.column(names, source.person(), "data.person");
+          return (file, line, cells) -> persons.add(Records.person(cells[column]));
+        });
+    return persons.build().toArray();
+  }
+
   /** Reads a table with one row for each record: with {@code data.person}, each person's first. */
   static Table ofPersons(DataSource source, DataLimits limits) {
     if (source.person() == null || source.image() != null) {

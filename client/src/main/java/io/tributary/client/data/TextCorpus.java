@@ -15,7 +15,7 @@ import io.tributary.client.data.internal.texts.SiteColumn;
 import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
-import java.io.IOException;
+import io.tributary.common.usage.Require;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,7 +28,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * The texts of several sites on one disk, for a simulation or the draft of a job. Each file or
@@ -137,19 +136,11 @@ public final class TextCorpus {
     if (!Files.isDirectory(root)) {
       return List.of(root);
     }
-    try (Stream<Path> entries = Files.list(root)) {
-      List<Path> parts =
-          entries
-              .filter(entry -> !FileListing.hidden(entry))
-              .sorted(Comparator.comparing(TextCorpus::name))
-              .toList();
-      if (parts.isEmpty()) {
-        throw usage(root + " is empty: put a file or a folder of texts there for each site");
-      }
-      return parts;
-    } catch (IOException e) {
-      throw DataErrors.unreadable(root, e);
-    }
+    List<Path> parts =
+        FileListing.entries(root).stream().sorted(Comparator.comparing(Path::toString)).toList();
+    Require.that(
+        !parts.isEmpty(), root + " is empty: put a file or a folder of texts there for each site");
+    return parts;
   }
 
   /**
@@ -218,10 +209,10 @@ public final class TextCorpus {
             .split(texts)
             .forEach(
                 (site, own) -> read.computeIfAbsent(site, absent -> new ArrayList<>()).add(own));
-      } else if (read.put(siteName(part), List.of(texts)) != null) {
+      } else if (read.put(FileListing.siteName(part), List.of(texts)) != null) {
         throw usage(
             "%s has two files or folders for the site %s: rename one, or move it away"
-                .formatted(root, siteName(part)));
+                .formatted(root, FileListing.siteName(part)));
       }
     }
     SortedMap<String, TextDataset> joined = new TreeMap<>();
@@ -383,15 +374,5 @@ public final class TextCorpus {
                   room,
                   room < limits.maxBytes() ? ", or raise -Xmx by TRIBUTARY_JAVA_OPTS" : ""));
     }
-  }
-
-  private static String siteName(Path part) {
-    return Files.isDirectory(part)
-        ? name(part)
-        : name(part).replaceFirst("(?i)\\.[^.]*(\\.gz)?$", "");
-  }
-
-  private static String name(Path path) {
-    return String.valueOf(path.toAbsolutePath().normalize().getFileName());
   }
 }

@@ -2,10 +2,10 @@ package io.tributary.client.recall;
 
 import io.tributary.client.recall.RecallReport.Passage;
 import io.tributary.client.recall.RecallTexts.Piece;
-import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.training.TextScorer;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.scoring.ScoringProgress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -3,10 +3,10 @@ package io.tributary.client.recall;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TokenizedTexts;
-import io.tributary.client.scoring.ScoringSet;
-import io.tributary.client.scoring.TestSets;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -149,7 +149,7 @@ public final class RecallTexts {
 
   private static List<Piece> pieces(
       JobSpec job, SiteData data, String name, Consumer<String> warnings) {
-    ScoringSet.OfTexts usable = TestSets.texts(job, data, name, warnings);
+    var usable = (ScoringSet.OfSequences) Datasets.of(job, data).testSet(name, warnings);
     List<Piece> all = new ArrayList<>();
     if (data.conversations().isEmpty()) {
       cut(job, data, (start, end) -> 0, all, all);
@@ -159,7 +159,7 @@ public final class RecallTexts {
             new Piece(
                 text,
                 batch ->
-                    usable.texts().fill(text, true, new SplittableRandom(0), batch, () -> {})));
+                    usable.byRecord().fill(text, true, new SplittableRandom(0), batch, () -> {})));
       }
     }
     return all;

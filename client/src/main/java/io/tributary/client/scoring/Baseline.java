@@ -1,6 +1,8 @@
 package io.tributary.client.scoring;
 
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -16,6 +18,7 @@ import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.scoring.ScoringProgress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -32,7 +35,7 @@ public final class Baseline {
   private final JobSpec job;
   private final SiteName name;
   private final List<SiteSplit> sites;
-  private final TrainingSet training;
+  private final Split training;
   private final List<LocalTraining> rounds;
 
   private Baseline(JobSpec job, SiteName name, List<SiteSplit> sites, List<LocalTraining> rounds) {
@@ -40,7 +43,7 @@ public final class Baseline {
     this.name = name;
     this.sites = sites;
     this.rounds = rounds;
-    this.training = TrainingSet.pooled(sites.stream().map(site -> site.training).toList());
+    this.training = Split.pooled(sites.stream().map(site -> site.training).toList());
   }
 
   /** Refuses a job that has no baselines. */
@@ -123,7 +126,7 @@ public final class Baseline {
   /** The examples in all its batches. */
   public long examples() {
     return rounds.stream()
-        .mapToLong(local -> TrainingEngine.examplesRead(training.count(), local))
+        .mapToLong(local -> TrainingEngine.examplesRead(training.trainingCount(), local))
         .sum();
   }
 
@@ -145,7 +148,9 @@ public final class Baseline {
   private float[] train(TrainingEngine engine, float[] first, ScoringProgress progress) {
     boolean keepsBest = job.keep() == JobSpec.Keep.BEST;
     long total =
-        rounds.stream().mapToLong(local -> TrainingEngine.stepCount(training.count(), local)).sum();
+        rounds.stream()
+            .mapToLong(local -> TrainingEngine.stepCount(training.trainingCount(), local))
+            .sum();
     AtomicLong done = new AtomicLong();
     float[] weights = first;
     float[] best = first;
@@ -158,7 +163,8 @@ public final class Baseline {
                   engine,
                   new TrainingTask(job, round, name, weights),
                   rounds.get(round - 1),
-                  (step, steps, loss) -> progress.at("step", done.incrementAndGet(), total))
+                  (step, steps, loss) -> progress.at("step", done.incrementAndGet(), total),
+                  () -> {})
               .parameters();
       if (keepsBest && job.evaluates(round)) {
         double loss = loss(engine, weights, progress);

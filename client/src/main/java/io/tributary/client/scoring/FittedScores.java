@@ -10,6 +10,7 @@ import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.usage.Require;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.scoring.ScoringProgress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

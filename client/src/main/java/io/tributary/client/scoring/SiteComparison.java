@@ -12,6 +12,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.usage.Require;
 import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.scoring.ScoringProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

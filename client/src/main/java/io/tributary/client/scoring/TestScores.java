@@ -12,6 +12,7 @@ import io.tributary.training.scoring.Estimate;
 import io.tributary.training.scoring.Metric;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.scoring.ScoringProgress;
 import io.tributary.training.scoring.TypeCounts;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -6,7 +6,6 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.images.ImageFiles;
-import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.SourceKeys;
@@ -14,10 +13,8 @@ import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.usage.Require;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -87,7 +84,7 @@ public final class ImageCorpus {
     requireFolders(siteColumn);
     for (Path folder : foldersAreSites() ? folders(root) : List.of(root)) {
       parts.put(
-          name(folder),
+          FileListing.siteName(folder),
           DataSource.builder()
               .path(folder.toString())
               .format(DataFormat.IMAGES)
@@ -172,7 +169,7 @@ public final class ImageCorpus {
     }
     // Folders of classes name what they skip themselves.
     if (hasTable() || foldersAreSites()) {
-      entries(root).stream()
+      FileListing.entries(root).stream()
           .filter(
               file ->
                   Files.isRegularFile(file)
@@ -189,10 +186,8 @@ public final class ImageCorpus {
   /** The table itself, those at the top of the directory, or one in each of its folders. */
   private SortedMap<String, ImageColumns> tables() {
     SortedMap<String, ImageColumns> tables = new TreeMap<>();
-    for (Path file : Files.isDirectory(root) ? entries(root) : List.of(root)) {
-      table(file)
-          .ifPresent(
-              found -> tables.put(name(file).replaceFirst("(?i)\\.[^.]*(\\.gz)?$", ""), found));
+    for (Path file : Files.isDirectory(root) ? FileListing.entries(root) : List.of(root)) {
+      table(file).ifPresent(found -> tables.put(FileListing.siteName(file), found));
     }
     if (!tables.isEmpty()) {
       return tables;
@@ -200,20 +195,17 @@ public final class ImageCorpus {
     List<Path> folders = folders(root);
     for (Path folder : folders) {
       List<ImageColumns> own =
-          entries(folder).stream().map(this::table).flatMap(Optional::stream).toList();
+          FileListing.entries(folder).stream().map(this::table).flatMap(Optional::stream).toList();
       Require.that(
           own.size() <= 1, folder + " has several tables that list images: keep one for each site");
-      own.forEach(found -> tables.put(name(folder), found));
+      own.forEach(found -> tables.put(FileListing.siteName(folder), found));
     }
-    folders.stream()
-        .filter(folder -> !tables.isEmpty() && !tables.containsKey(name(folder)))
-        .findFirst()
-        .ifPresent(
-            folder -> {
-              throw UserErrorException.usage(
-                  folder
-                      + " has no table that lists its images, as the folders beside it have: add one, or move it away");
-            });
+    for (Path folder : folders) {
+      Require.that(
+          tables.isEmpty() || tables.containsKey(FileListing.siteName(folder)),
+          folder
+              + " has no table that lists its images, as the folders beside it have: add one, or move it away");
+    }
     return tables;
   }
 
@@ -230,16 +222,18 @@ public final class ImageCorpus {
   private boolean foldersAreSites() {
     List<Path> tops = folders(root);
     List<String> below =
-        tops.stream().flatMap(top -> folders(top).stream()).map(ImageCorpus::name).toList();
+        tops.stream().flatMap(top -> folders(top).stream()).map(FileListing::siteName).toList();
     if (tops.isEmpty()
         || tops.stream().anyMatch(top -> folders(top).isEmpty())
-        || entries(root).stream().anyMatch(ImageCorpus::isImage)) {
+        || FileListing.entries(root).stream().anyMatch(ImageCorpus::isImage)) {
       return false;
     }
     Vocabulary known = Vocabulary.ofValues(classes);
     if (below.stream().map(stated::labelFor).anyMatch(known::contains)) {
       return true;
-    } else if (tops.stream().map(top -> stated.labelFor(name(top))).anyMatch(known::contains)) {
+    } else if (tops.stream()
+        .map(top -> stated.labelFor(FileListing.siteName(top)))
+        .anyMatch(known::contains)) {
       return false;
     }
     // Sites have much the same classes, while a patient seldom has two.
@@ -251,23 +245,8 @@ public final class ImageCorpus {
   }
 
   private static List<Path> folders(Path directory) {
-    return entries(directory).stream()
+    return FileListing.entries(directory).stream()
         .filter(entry -> Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS))
         .toList();
-  }
-
-  private static List<Path> entries(Path directory) {
-    if (!Files.isDirectory(directory)) {
-      return List.of();
-    }
-    try (Stream<Path> entries = Files.list(directory)) {
-      return entries.filter(entry -> !FileListing.hidden(entry)).sorted().toList();
-    } catch (IOException e) {
-      throw DataErrors.unreadable(directory, e);
-    }
-  }
-
-  private static String name(Path path) {
-    return String.valueOf(path.toAbsolutePath().normalize().getFileName());
   }
 }

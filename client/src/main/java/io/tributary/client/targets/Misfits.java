@@ -3,6 +3,7 @@ package io.tributary.client.targets;
 import io.tributary.client.data.TextDataset;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.usage.Require;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,17 +21,13 @@ public final class Misfits {
 
   private final String unit;
 
-  Misfits() {
-    this("texts");
-  }
-
-  Misfits(String unit) {
+  public Misfits(String unit) {
     this.unit = unit;
   }
 
   /** Those that show without a tokenizer. */
   public static Misfits of(JobSpec job, TextDataset texts) {
-    Misfits found = new Misfits();
+    Misfits found = new Misfits("texts");
     TargetReader reader = TargetReader.of(job);
     for (int i = 0; i < texts.textCount(); i++) {
       if (reader.read(texts.annotated(i)) instanceof Target.Unfit unfit) {
@@ -40,7 +37,7 @@ public final class Misfits {
     return found;
   }
 
-  void add(Target.Unfit unfit) {
+  public void add(Target.Unfit unfit) {
     reasons.merge(unfit.why(), 1, Integer::sum);
     unfit.labels().forEach(label -> labels.merge(label, 1, Integer::sum));
   }
@@ -70,5 +67,10 @@ public final class Misfits {
   /** The labels at fault, with the number of texts of each. */
   public SortedMap<String, Integer> labels() {
     return Collections.unmodifiableSortedMap(labels);
+  }
+
+  /** Refuses the user's own data, which the message calls by this name, unless all of it fits. */
+  public void requireNone(String name) {
+    Require.that(reasons.isEmpty(), name + ": " + explanation().orElse(""));
   }
 }

@@ -47,7 +47,7 @@ public final class TargetReader {
   }
 
   /** The entity types, or else the classes. */
-  List<String> names() {
+  public List<String> names() {
     return head.perToken() ? tags.types() : classes;
   }
 

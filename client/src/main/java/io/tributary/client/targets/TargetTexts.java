@@ -52,7 +52,7 @@ public final class TargetTexts implements RecordExamples {
   private final HeadRules head;
   private final TargetReader reader;
   private final List<Optional<EncodedText>> texts = new ArrayList<>();
-  private final Misfits misfits = new Misfits();
+  private final Misfits misfits = new Misfits("texts");
   private final Set<String> absent;
   private int truncated;
   private int misaligned;

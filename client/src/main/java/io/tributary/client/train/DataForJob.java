@@ -2,21 +2,13 @@ package io.tributary.client.train;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.data.TextCopies;
-import io.tributary.client.data.TextLengths;
-import io.tributary.client.data.TokenizedTexts;
-import io.tributary.client.data.cells.Vocabulary;
-import io.tributary.client.targets.TargetTexts;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
-import io.tributary.common.model.TextModelConfig;
-import io.tributary.training.examples.SplitExamples;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * What a job makes of a site's data, for the site's own eyes: it names labels.
@@ -48,85 +40,17 @@ public record DataForJob(
 
   /** Looks at the data as a task of the job would; loads no numerical engine. */
   public static DataForJob of(JobSpec job, SiteData data) {
+    Dataset.Fit fit = Dataset.Fit.NO_FINDINGS;
     if (job.objective() == Objective.CUSTOM) {
       // What a network of strangers makes of the data, only its trainer can say.
-      return unplanned(job, null, List.of(), Map.of(), null);
+      return unplanned(job, null, fit, null);
     }
-    if (job.data().features() != null) {
-      return unplanned(job, 0, List.of(), Map.of(), ModelTrainer.NO_TABLE);
-    }
-    if (job.finetunesOnImages()) {
-      return ofImages(job, data);
-    }
-    if (data.conversations().isPresent()) {
-      return ChatTasks.forJob(job, data).orElseThrow();
-    }
-    TextModelConfig model = job.model().textConfig();
-    if (job.readsAnnotations()) {
-      return ofAnnotated(job, model.contextLength(), data);
-    }
-    TokenizedTexts texts = data.readBy(model).orElse(null);
-    List<String> missing = List.of();
-    Map<String, Integer> unknown = Map.of();
-    if (job.objective() == Objective.CLASSIFICATION && texts != null) {
-      Vocabulary classes = Vocabulary.ofValues(job.data().classes());
-      Set<Integer> here =
-          texts.textsByLabel().keySet().stream().map(classes::indexOf).collect(Collectors.toSet());
-      missing =
-          job.data().classes().stream()
-              .filter(name -> !here.contains(classes.indexOf(name)))
-              .toList();
-      unknown = new TreeMap<>(texts.labelsBeside(job.data().classes()));
-    }
+    int contextLength = 0;
     try {
-      LocalPlan plan = ModelTrainer.plan(job, data);
-      SplitExamples examples = TaskExamples.of(job, data);
-      int around = texts.marks().prefix().length + texts.marks().suffix().length;
-      return new DataForJob(
-          job.name(),
-          job.objective().toString(),
-          model.contextLength(),
-          plan.exampleCount(),
-          plan.evaluationExamples(),
-          plan.steps(),
-          job.objective() == Objective.CLASSIFICATION
-              ? TextLengths.longerThan(texts, model.contextLength() - around)
-              : 0,
-          new TextCopies(texts).acrossSplit(examples::heldOutWithin),
-          missing,
-          unknown,
-          null);
-    } catch (TaskRefusedException e) {
-      return unplanned(job, model.contextLength(), missing, unknown, e.getMessage());
-    }
-  }
-
-  private static DataForJob ofImages(JobSpec job, SiteData data) {
-    try {
-      LocalPlan plan = ModelTrainer.plan(job, data);
-      return new DataForJob(
-          job.name(),
-          job.objective().toString(),
-          0,
-          plan.exampleCount(),
-          plan.evaluationExamples(),
-          plan.steps(),
-          0,
-          0,
-          List.of(),
-          Map.of(),
-          null);
-    } catch (TaskRefusedException e) {
-      return unplanned(job, 0, List.of(), Map.of(), e.getMessage());
-    }
-  }
-
-  private static DataForJob ofAnnotated(JobSpec job, int contextLength, SiteData data) {
-    Map<String, Integer> unknown = Map.of();
-    try {
-      TargetTexts texts = TaskExamples.annotated(job, data);
-      unknown = texts.misfits().labels();
-      LocalPlan plan = ModelTrainer.plan(job, data);
+      Dataset dataset = Datasets.atSite(job, data, true);
+      contextLength = dataset.contextLength();
+      fit = dataset.fit();
+      LocalPlan plan = dataset.split().plan(job);
       return new DataForJob(
           job.name(),
           job.objective().toString(),
@@ -134,22 +58,18 @@ public record DataForJob(
           plan.exampleCount(),
           plan.evaluationExamples(),
           plan.steps(),
-          texts.truncated(),
-          0,
-          texts.absent(),
-          unknown,
+          fit.truncated(),
+          fit.copiesAcrossSplit(),
+          fit.absentClasses(),
+          fit.unknownLabels(),
           null);
     } catch (TaskRefusedException e) {
-      return unplanned(job, contextLength, List.of(), unknown, e.getMessage());
+      return unplanned(job, contextLength, fit, e.getMessage());
     }
   }
 
-  static DataForJob unplanned(
-      JobSpec job,
-      Integer contextLength,
-      List<String> missing,
-      Map<String, Integer> unknown,
-      String refusal) {
+  private static DataForJob unplanned(
+      JobSpec job, Integer contextLength, Dataset.Fit fit, String refusal) {
     return new DataForJob(
         job.name(),
         job.objective().toString(),
@@ -159,8 +79,8 @@ public record DataForJob(
         null,
         null,
         null,
-        missing,
-        unknown,
+        fit.absentClasses(),
+        fit.unknownLabels(),
         refusal);
   }
 

@@ -1,13 +1,14 @@
 package io.tributary.client.train;
 
-import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableColumns;
-import io.tributary.client.data.TableExamples;
-import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.data.internal.images.StoredImage;
 import io.tributary.client.refusals.Outlook;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.Split;
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -25,10 +26,7 @@ import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
-import io.tributary.training.examples.RecordExamples;
-import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.table.ScaledRows;
-import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -39,9 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,11 +63,6 @@ public final class ModelTrainer implements LocalTrainer {
 
   private static final int MAX_REFUSED_JOBS = 16;
   private static final int MAX_BEGUN_JOBS = 256;
-  private static final int NAMED_RECORDS = 20;
-
-  static final String NO_TABLE =
-      "the job reads a table but this site's data is texts: its file must name a CSV or JSON Lines"
-          + " file as data, without data.text (for a directory of them, state data.format)";
 
   private final TrainingEngine engine;
   private final boolean ownsEngine;
@@ -193,7 +184,7 @@ public final class ModelTrainer implements LocalTrainer {
   public synchronized SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
     requireCurrent();
     List<SiteData> newest = candidate == null ? data : candidate;
-    SiteCheck table = job.data().features() == null ? null : table(job, newest.get(0)).check();
+    SiteCheck table = Datasets.atSite(job, newest.get(0), oneClass).checkColumns().orElse(null);
     if (table != null && table.refusal() != null) {
       return table;
     }
@@ -207,70 +198,7 @@ public final class ModelTrainer implements LocalTrainer {
     refreshFor(job);
     noteBegun(job);
     SiteData site = (candidate == null ? data : candidate).get(0);
-    if (job.modelConfig() instanceof TableConfig table) {
-      requireKind(job, site);
-      SiteData.TableRecords read;
-      try {
-        read = site.tableRecords(table);
-      } catch (UserErrorException e) {
-        LOG.warn(
-            "job={} a private job reads the table anew, and cannot use the old: {}",
-            job.name(),
-            e.getMessage());
-        throw new TaskRefusedException("this site's table cannot be read now: its log says why", e);
-      }
-      return new PrivateData(
-          read.records(),
-          read.reading().missingColumns(),
-          () ->
-              unusable(
-                  "rows",
-                  IntStream.range(0, read.rows().count()).filter(site.usable(read).negate())),
-          (weights, work) -> {
-            try (TableEngine own = TableEngine.of(engine, table, weights)) {
-              work.accept(own.byRecord(site.noisy(read.rows(), job), job.local().classWeights()));
-            }
-          });
-    }
-    if (job.finetunesOnImages()) {
-      return ImageTasks.records(job, site, engine);
-    }
-    if (site.conversations().isPresent()) {
-      return ChatTasks.records(job, site, engine).orElseThrow();
-    }
-    TokenizedTexts all = TaskExamples.tokenized(job, site);
-    try {
-      RecordExamples texts =
-          job.readsAnnotations() ? TaskExamples.annotated(job, site) : all.single(job);
-      return new PrivateData(
-          site.textRecords(),
-          List.of(),
-          () ->
-              unusable(
-                  "texts", IntStream.range(0, all.count()).filter(text -> !texts.isUsable(text))),
-          (weights, work) -> work.accept(engine.use(job).byRecord(weights, texts)));
-    } catch (IllegalArgumentException e) {
-      throw new TaskRefusedException(e.getMessage(), e);
-    }
-  }
-
-  static List<DataProblem> unusable(String what, IntStream places) {
-    int[] all = places.toArray();
-    return all.length == 0
-        ? List.of()
-        : List.of(
-            new DataProblem(
-                DataProblem.Severity.WARNING,
-                null,
-                null,
-                "%d %s are of no use to this job: they keep their place and teach nothing. The first, counted from 1: %s"
-                    .formatted(
-                        all.length,
-                        what,
-                        IntStream.of(all)
-                            .limit(NAMED_RECORDS)
-                            .mapToObj(place -> place + 1)
-                            .toList())));
+    return Datasets.atSite(job, site, oneClass).privateData(engine);
   }
 
   /**
@@ -279,7 +207,7 @@ public final class ModelTrainer implements LocalTrainer {
    */
   public void encode(
       JobSpec job, float[] weights, Runnable progress, ObjIntConsumer<float[]> each) {
-    ExampleSource examples = examples(job, data);
+    ExampleSource examples = examples(job);
     for (Examples part : List.of(examples.training(0, 0), examples.heldOut())) {
       engine.use(job.model().textConfig()).encode(weights, part, progress, each);
     }
@@ -289,7 +217,7 @@ public final class ModelTrainer implements LocalTrainer {
   public synchronized TableColumns columns(JobSpec job) {
     requireCurrent();
     SiteData site = (candidate == null ? data : candidate).get(0);
-    requireKind(job, site);
+    Datasets.requireTable(job, site);
     return site.columns(job.analysis());
   }
 
@@ -297,7 +225,7 @@ public final class ModelTrainer implements LocalTrainer {
   public Optional<TableConfig> scaledHere(JobSpec job) {
     List<Feature> features = job.data().features();
     return features != null && features.stream().anyMatch(feature -> feature.scale() != null)
-        ? Optional.of(serving(job, data.get(0)).config())
+        ? Optional.of(rows(job).scaled())
         : Optional.empty();
   }
 
@@ -365,117 +293,32 @@ public final class ModelTrainer implements LocalTrainer {
     return new ModelTrainer(null, data).plan(job);
   }
 
-  private LocalPlan plan(JobSpec job, List<SiteData> data) {
-    int count;
-    long predicted;
-    if (job.data().features() != null) {
-      count =
-          Math.max(
-              1, rows(job, data, TableExamples::training).count()); // none, if all are evaluated
-      predicted =
-          job.data().heldOutShare() == 0 ? 1 : rows(job, data, TableExamples::heldOut).count();
-    } else {
-      ExampleSource examples = examples(job, data);
-      count = examples.trainingCount();
-      predicted = examples.heldOutTargets();
-    }
-    if (count < 1 || predicted < 1) {
-      throw new TaskRefusedException(
-          "this site's text is too short to train on one part and evaluate on another");
-    }
-    try {
-      int steps = TrainingEngine.stepCount(count, TunedDefaults.atSite(job, count));
-      return new LocalPlan(count, steps, predicted);
-    } catch (IllegalArgumentException e) {
-      throw new TaskRefusedException(e.getMessage(), e);
-    } catch (ArithmeticException e) {
-      throw new TaskRefusedException("a task would take more than 2147483647 steps here", e);
-    }
+  private LocalPlan plan(JobSpec job, List<SiteData> sites) {
+    return split(job, sites).plan(job);
+  }
+
+  private Split split(JobSpec job, List<SiteData> sites) {
+    return Split.pooled(
+        sites.stream().map(site -> Datasets.atSite(job, site, oneClass).split()).toList());
   }
 
   /** The examples of a planned job on texts, for another engine. */
   public ExampleSource examples(JobSpec job) {
-    return examples(job, data);
+    return ((Split.OfSequences) split(job, data)).examples();
   }
 
   /** The held-out rows of a planned job on a table or pictures. */
   public ScaledRows heldOutRows(JobSpec job) {
-    return rows(job, data, TableExamples::heldOut);
+    return rows(job).heldOut();
   }
 
-  private static ExampleSource examples(JobSpec job, List<SiteData> data) {
-    List<ExampleSource> each =
-        data.stream()
-            .map(
-                site ->
-                    job.finetunesOnImages()
-                        ? ImageTasks.examples(job, site)
-                        : ChatTasks.examples(job, site)
-                            .orElseGet(() -> TaskExamples.source(job, site)))
-            .toList();
-    return each.size() == 1 ? each.get(0) : new UnitedExamples(each);
-  }
-
-  /**
-   * The rows of a table; what is wrong with them goes to the site's log, once.
-   *
-   * @throws TaskRefusedException if the data is no table
-   */
-  private TableExamples table(JobSpec job, SiteData data) {
-    requireKind(job, data);
-    return data.examples(
-        job,
-        oneClass,
-        problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
-  }
-
-  private static void requireKind(JobSpec job, SiteData data) {
-    if (job.data().image() != null && ((TableConfig) job.modelConfig()).convolves()) {
-      TrainingEngine.missingLibrary()
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why, Outlook.UNSUITED.cause(null));
-              });
-    }
-    if ((job.data().image() != null) != data.holdsPictures()) {
-      throw new TaskRefusedException(
-          data.holdsPictures()
-              ? "the job reads a table but this site's data is pictures"
-              : "the job reads images but this site has none: its file must name folders of them as data, perhaps with data.format: images",
-          Outlook.UNSUITED.cause(null));
-    }
-    if (!data.holdsTable()) {
-      throw new TaskRefusedException(
-          data.conversations().isPresent()
-              ? "the job reads a table but this site's data is taken as conversations: if it is a table, state data.columns: {} in the site's file"
-              : NO_TABLE,
-          Outlook.UNSUITED.cause(null));
-    }
-  }
-
-  private TableExamples serving(JobSpec job, SiteData site) {
-    TableExamples examples = table(job, site);
-    String refusal = examples.check().refusal();
-    if (refusal != null) {
-      throw new TaskRefusedException(refusal);
-    }
-    return examples;
-  }
-
-  private ScaledRows rows(
-      JobSpec job, List<SiteData> sites, Function<TableExamples, ScaledRows> part) {
-    return sites.stream()
-        .map(site -> site.noisy(part.apply(serving(job, site)), job))
-        .reduce(ScaledRows::plus)
-        .orElseThrow();
+  private Split.OfRows rows(JobSpec job) {
+    return (Split.OfRows) split(job, data);
   }
 
   /** The other rows. Those that a task reads twice or more are converted once. */
   public ScaledRows trainingRows(JobSpec job, TableConfig table) {
-    ScaledRows rows = rows(job, data, TableExamples::training);
-    long read =
-        (long) TrainingEngine.stepCount(rows.count(), job.local()) * job.local().batchSize();
-    return read >= 2L * rows.count() ? rows.assembled(table.inputs() + 1) : rows;
+    return rows(job).trainingFor(job.local());
   }
 
   @Override
@@ -489,33 +332,10 @@ public final class ModelTrainer implements LocalTrainer {
     }
     TrainingProgress progress = (step, steps, loss) -> control.progress(step, steps);
     try {
-      TrainingResult result;
-      if (job.modelConfig() instanceof TableConfig table) {
-        try (TableEngine own = TableEngine.of(engine, table, task.weights())) {
-          result =
-              own.correctedBy(task.correction())
-                  .train(
-                      trainingRows(job, table),
-                      job.local(),
-                      task.learningRate(),
-                      task.batchSeed(),
-                      progress);
-        }
-      } else {
-        ExampleSource examples = examples(job, data);
-        result =
-            engine
-                .use(job)
-                .train(
-                    task.weights(),
-                    examples,
-                    TunedDefaults.atSite(job, examples.trainingCount()),
-                    task.learningRate(),
-                    task.correction(),
-                    task.batchSeed(),
-                    progress,
-                    control::checkNotCancelled);
-      }
+      Split split = split(job, data);
+      LocalTraining local = TunedDefaults.atSite(job, split.trainingCount());
+      TrainingResult result =
+          split.train(engine, task, local, progress, control::checkNotCancelled);
       metrics.put(JobSpec.TRAINING_METRICS.get(0), result.meanLoss());
       return new LocalUpdate(
           job.modelConfig().layout().trainableDelta(task.weights(), result.parameters()),
@@ -524,7 +344,7 @@ public final class ModelTrainer implements LocalTrainer {
     } catch (TrainingDivergedException e) {
       throw new TaskRefusedException("training diverged: " + e.getMessage(), e);
     } catch (UserErrorException e) {
-      throw ImageTasks.withoutFileName(job, e);
+      throw withoutFileName(job, e);
     }
   }
 
@@ -545,28 +365,27 @@ public final class ModelTrainer implements LocalTrainer {
 
   private Evaluation evaluated(JobSpec job, float[] weights, TaskControl control, boolean counts) {
     try {
-      return computed(job, weights, control, counts);
+      return split(job, data)
+          .evaluate(
+              engine,
+              job,
+              weights,
+              counts ? control::progress : (done, total) -> control.progress(0, 0),
+              control::checkNotCancelled);
     } catch (UserErrorException e) {
-      throw ImageTasks.withoutFileName(job, e);
+      throw withoutFileName(job, e);
     }
   }
 
-  private Evaluation computed(JobSpec job, float[] weights, TaskControl control, boolean counts) {
-    if (job.modelConfig() instanceof TableConfig table) {
-      ScaledRows rows = heldOutRows(job);
-      try (TableEngine own = TableEngine.of(engine, table, weights)) {
-        return own.evaluate(rows, done -> control.progress(done, rows.count()));
-      }
+  /** The refusal for an image that has gone or changed during a task; any other error as it is. */
+  private static RuntimeException withoutFileName(JobSpec job, UserErrorException error) {
+    if (!(error.getCause() instanceof StoredImage.Unreadable)) {
+      return error;
     }
-    ExampleSource examples = examples(job, data);
-    long total = counts ? examples.heldOutTargets() : 0;
-    return engine
-        .use(job.model().textConfig())
-        .evaluate(
-            weights,
-            examples,
-            done -> control.progress(counts ? done : 0, total),
-            control::checkNotCancelled);
+    LOG.warn("job={} {}", job.name(), OneLine.of(error.getMessage(), Integer.MAX_VALUE));
+    return new TaskRefusedException(
+        "an image of this site is gone or has changed: its log names it",
+        Outlook.PASSING.cause(error));
   }
 
   @Override

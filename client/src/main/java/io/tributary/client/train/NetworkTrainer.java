@@ -2,6 +2,7 @@ package io.tributary.client.train;
 
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.Records;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.tensor.Layout;
@@ -99,13 +100,12 @@ public final class NetworkTrainer implements LocalTrainer {
             : table.records(),
         List.of(),
         () ->
-            ModelTrainer.unusable(
+            DataProblems.ofUnusable(
                 "rows",
-                IntStream.range(0, examples.count())
-                    .filter(
-                        row ->
-                            examples instanceof NumericExamples rows
-                                && Float.isNaN(rows.answers(row)[0]))),
+                examples.count(),
+                row ->
+                    !(examples instanceof NumericExamples rows
+                        && Float.isNaN(rows.answers(row)[0]))),
         (weights, work) -> {
           ComputeThreads.use(threads);
           new NetworkTask(program, job.modelConfig().layout(), examples).byRecord(weights, work);

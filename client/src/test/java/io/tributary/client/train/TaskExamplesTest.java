@@ -45,6 +45,10 @@ final class TaskExamplesTest {
     Files.writeString(path, text);
   }
 
+  private static ExampleSource examples(JobSpec job, SiteData data) {
+    return new ModelTrainer(null, data).examples(job);
+  }
+
   private SiteData data() {
     return SiteData.of(TextDataset.read(directory));
   }
@@ -56,7 +60,7 @@ final class TaskExamplesTest {
     write("spam/c.txt", "buy this");
     write("spam/empty.txt", "");
     write("spam/d.txt", "buy that");
-    ExampleSource examples = TaskExamples.of(classification(), data());
+    ExampleSource examples = examples(classification(), data());
     assertThat(examples.trainingCount()).isEqualTo(3);
     assertThat(examples.heldOutTargets()).isEqualTo(1);
     int[] labels = new int[3];
@@ -78,7 +82,7 @@ final class TaskExamplesTest {
     write("ham/a.txt", "hello");
     write("spam/b.txt", "buy");
     write("secret-patients/c.txt", "x");
-    assertThatThrownBy(() -> TaskExamples.of(classification(), data()))
+    assertThatThrownBy(() -> examples(classification(), data()))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("1 labels of this site's data are not among")
         .hasMessageContaining("[ham, spam, other]")
@@ -90,7 +94,7 @@ final class TaskExamplesTest {
     write("ham/a.txt", "hello");
     write("spam/b.txt", "buy");
     write("loose.txt", "x");
-    assertThatThrownBy(() -> TaskExamples.of(classification(), data()))
+    assertThatThrownBy(() -> examples(classification(), data()))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("1 texts of this site have no label");
   }
@@ -99,7 +103,7 @@ final class TaskExamplesTest {
   void aSiteWithTextsOfOneClassTakesPart() throws IOException {
     write("ham/a.txt", "hello");
     write("ham/b.txt", "hello again");
-    ExampleSource examples = TaskExamples.of(classification(), data());
+    ExampleSource examples = examples(classification(), data());
     assertThat(examples.trainingCount()).isEqualTo(1);
     assertThat(examples.heldOutTargets()).isEqualTo(1);
   }
@@ -107,7 +111,7 @@ final class TaskExamplesTest {
   @Test
   void aSingleTextIsRefusedWithoutItsName() throws IOException {
     write("ham/a.txt", "hello");
-    assertThatThrownBy(() -> TaskExamples.of(classification(), data()))
+    assertThatThrownBy(() -> examples(classification(), data()))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("there are 1 labelled texts: at least 2 are needed")
         .hasMessageNotContaining("ham");
@@ -118,9 +122,7 @@ final class TaskExamplesTest {
     write("a.txt", "hello there");
     String digest = "sha256:" + "0123456789abcdef".repeat(4);
     assertThatThrownBy(
-            () ->
-                TaskExamples.of(
-                    job("{preset: gpt-tiny, tokenizer: '" + digest + "'}", "{}"), data()))
+            () -> examples(job("{preset: gpt-tiny, tokenizer: '" + digest + "'}", "{}"), data()))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("model.tokenizer is " + digest)
         .hasMessageContaining("this site has no tokenizer of its own");
@@ -131,7 +133,7 @@ final class TaskExamplesTest {
     write("a.txt", "to be or not to be, that is the question. ".repeat(20));
     for (String preset : new String[] {"gpt-tiny", "bert-minilm", "t5-tiny", "char-lstm"}) {
       JobSpec job = job("{preset: " + preset + ", tokenizer: bytes, context-length: 16}", "{}");
-      ExampleSource examples = TaskExamples.of(job, data());
+      ExampleSource examples = examples(job, data());
       TokenBatch batch = TokenBatch.of(job.model().textConfig(), 2);
       examples.training(1, 0).fill(0, batch, 1);
       assertThat(batch.targetCount()).as(preset).isPositive();
@@ -142,7 +144,7 @@ final class TaskExamplesTest {
   @Test
   void aTextOfOneByteIsTooShort() throws IOException {
     write("a.txt", "x");
-    assertThatThrownBy(() -> TaskExamples.of(job("{preset: gpt-tiny}", "{}"), data()))
+    assertThatThrownBy(() -> examples(job("{preset: gpt-tiny}", "{}"), data()))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("too short to predict anything");
   }

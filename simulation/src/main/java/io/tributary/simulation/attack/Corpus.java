@@ -2,8 +2,6 @@ package io.tributary.simulation.attack;
 
 import io.tributary.client.SharedMemory;
 import io.tributary.client.data.Records;
-import io.tributary.client.scoring.ScoringProgress;
-import io.tributary.client.scoring.ScoringSet;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -14,6 +12,7 @@ import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UpdateRules;
@@ -38,6 +37,7 @@ import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.scoring.ScoringProgress;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
@@ -430,11 +430,12 @@ public sealed interface Corpus {
       return new Texts(name, job, all, IntStream.of(records).mapToObj(chosen::get).toList());
     }
 
-    private ScoringSet.OfTexts records() {
-      return new ScoringSet.OfTexts(
+    private ScoringSet.OfSequences records() {
+      return new ScoringSet.OfSequences(
           job.model().textConfig(),
           all,
           ScoringSet.singly(chosen.stream().mapToInt(text -> text)),
+          "texts",
           false);
     }
 
@@ -466,7 +467,7 @@ public sealed interface Corpus {
           .use(job)
           .train(
               task.weights(),
-              records().toTrainOn(),
+              records().toTrainOn().examples(),
               task.job().local(),
               task.learningRate(),
               task.batchSeed(),

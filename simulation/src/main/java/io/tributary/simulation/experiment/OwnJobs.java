@@ -6,8 +6,9 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextCorpus;
-import io.tributary.client.scoring.ScoringSet;
-import io.tributary.client.scoring.TestSets;
+import io.tributary.client.sources.JobCorpus;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
@@ -83,14 +84,14 @@ public final class OwnJobs {
         !job.finetunesOnImages(),
         "the attacks are not made on pretrained models of images: take a job on texts or a table, or a network from scratch");
     Workers.requireRoom(job, 1);
-    SiteData data = TestSets.read(job, source, null, warnings);
+    SiteData data = JobCorpus.read(job, source, null, warnings);
     if (job.model().head().languageModel()
         && data.conversations().isEmpty()
         && data.texts().textCount() < Trial.LEAST_RECORDS
         && !new TextCorpus(source).hasColumns()) {
       data = SiteData.ofParagraphs(data.texts().bytes());
     }
-    ScoringSet.OfTexts usable = TestSets.texts(job, data, "--data", warnings);
+    var usable = (ScoringSet.OfSequences) Datasets.of(job, data).testSet("--data", warnings);
     Map<String, Integer> distinct = new LinkedHashMap<>();
     for (int text : ScoringSet.flat(usable.records())) {
       distinct.putIfAbsent(data.texts().annotated(text).text(), text);
@@ -100,6 +101,6 @@ public final class OwnJobs {
           "--data: %d copies of other texts are left out"
               .formatted(usable.records().size() - distinct.size()));
     }
-    return new Corpus.Texts(job.name(), job, usable.texts(), List.copyOf(distinct.values()));
+    return new Corpus.Texts(job.name(), job, usable.byRecord(), List.copyOf(distinct.values()));
   }
 }

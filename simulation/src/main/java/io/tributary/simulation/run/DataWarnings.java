@@ -7,11 +7,11 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.tls.SiteName;
-import io.tributary.simulation.virtual.ImageRecords;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.SimulatedRecords;
 import io.tributary.simulation.virtual.SimulationOptions;
-import io.tributary.simulation.virtual.TextRecords;
+import io.tributary.simulation.virtual.TableRows;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -56,7 +56,7 @@ final class DataWarnings {
     JobSpec job = options.job();
     List<DataProblem> problems = new ArrayList<>();
     Set<String> told = new HashSet<>();
-    if (options.data() instanceof SimulatedData.TableRows rows
+    if (options.data() instanceof TableRows rows
         && job.modelConfig() instanceof TableConfig model) {
       if (job.protectsRecords()) {
         problems.addAll(rows.table().decisions().forPrivateJob(model.features(), model.label()));
@@ -66,9 +66,9 @@ final class DataWarnings {
       new TableReading(rows.table(), IntStream.range(0, rows.table().rows()), model)
           .problems()
           .forEach(ofWhole -> told.add(kind(ofWhole)));
-    } else if (!(options.data() instanceof TextRecords)
-        && !(options.data() instanceof ImageRecords)
-        && !(options.data() instanceof SimulatedData.Texts && job.protectsRecords())) {
+    } else if (job.model().external() != null
+        || job.analysis() != null
+        || !(options.data() instanceof SimulatedRecords || job.protectsRecords())) {
       return;
     }
     SortedMap<SiteName, SimulatedData.Site> sites =

@@ -1,10 +1,10 @@
 package io.tributary.simulation.run;
 
-import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
-import io.tributary.client.train.DataForJob;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -19,7 +19,6 @@ import io.tributary.training.pretrained.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -98,11 +97,11 @@ final class FittedContext {
   }
 
   private static boolean cuts(JobSpec job, SiteData texts) {
-    return Conversations.of(texts)
-            .map(all -> all.report(job).cut())
-            .or(() -> Optional.ofNullable(DataForJob.of(job, texts).textsCut()))
-            .orElse(0)
-        > 0;
+    try {
+      return Datasets.of(job, texts).fit().truncated() > 0;
+    } catch (TaskRefusedException toldByTheSimulation) {
+      return false;
+    }
   }
 
   private static SiteData longest(TextDataset all) {

@@ -3,9 +3,9 @@ package io.tributary.simulation.run;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
-import io.tributary.client.scoring.ScoringProgress;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
+import io.tributary.training.scoring.ScoringProgress;
 
 /** Accompanies a simulation, from reading its data to its last round. */
 public interface RunListener {

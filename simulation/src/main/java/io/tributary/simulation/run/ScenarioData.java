@@ -11,27 +11,33 @@ import io.tributary.client.data.DataReading;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.TextCorpus;
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.internal.task.DataFindings;
-import io.tributary.client.scoring.ScoringSet;
 import io.tributary.client.scoring.TestAdvice;
-import io.tributary.client.scoring.TestSets;
 import io.tributary.client.sources.ImageCorpus;
-import io.tributary.client.targets.TargetImages;
+import io.tributary.client.sources.JobCorpus;
+import io.tributary.client.targets.Misfits;
 import io.tributary.client.train.ProgramFile;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
 import io.tributary.simulation.virtual.ImageRecords;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.SimulatedRecords;
+import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SourceText;
+import io.tributary.simulation.virtual.TableRows;
+import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.table.ScaledRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -39,8 +45,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Function;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
@@ -49,13 +54,14 @@ final class ScenarioData {
   private final RunListener listener;
   private @Nullable Integer sites;
   private String partition;
-  private Function<SimulatedData, Optional<String>> testOverlap = any -> Optional.empty();
+
   private @Nullable Integer countedSites; // kept, because counting may read all texts
 
   ScenarioData(Scenario scenario, RunListener listener) {
     this.scenario = scenario;
     this.listener = listener;
     this.sites = scenario.sites;
+    this.countedSites = scenario.sites;
     this.partition = Objects.requireNonNullElse(scenario.partition, "iid");
   }
 
@@ -74,9 +80,9 @@ final class ScenarioData {
   int siteCount() {
     if (countedSites == null) {
       countedSites =
-          scenario.sites == null && scenario.data != null && scenario.text == null && holdsImages()
+          scenario.data != null && scenario.text == null && holdsImages()
               ? imageSiteCount()
-              : textRequest().siteCount();
+              : textSiteCount();
     }
     Require.range("--sites", countedSites, 1, Partition.MAX_SITES);
     return countedSites;
@@ -103,8 +109,16 @@ final class ScenarioData {
         : corpus.siteCount(scenario.siteColumn);
   }
 
+  /** Reads the job's records; null for running text, and if a trainer has its own data. */
+  @Nullable SimulatedRecords read(JobSpec job) {
+    if (job.finetunesOnImages()) {
+      return images(job);
+    }
+    return job.modelConfig() instanceof TextModelConfig ? texts(job) : table(job);
+  }
+
   /** Reads the images of a pretrained model, and takes their natural sites. */
-  ImageRecords images(JobSpec job) {
+  private ImageRecords images(JobSpec job) {
     Require.that(
         scenario.text == null, "--text is for texts, but the model reads images: leave it out");
     Path data =
@@ -124,13 +138,7 @@ final class ScenarioData {
           .parts()
           .forEach(
               (site, own) ->
-                  new TargetImages(job, own)
-                      .misfits()
-                      .explanation()
-                      .ifPresent(
-                          why -> {
-                            throw UserErrorException.usage(OneLine.of(site) + ": " + why);
-                          }));
+                  Datasets.of(job, SiteData.ofImages(own)).misfits().requireNone(OneLine.of(site)));
     }
     if (sites == null) {
       sites = images.parts().size();
@@ -138,14 +146,29 @@ final class ScenarioData {
     return images;
   }
 
-  private TextRequest textRequest() {
-    return new TextRequest(
-        scenario.data,
-        () -> scenario.reading.texts(requireNonNull(scenario.data), scenario.text, scenario.label),
-        scenario.text != null || scenario.label != null,
-        scenario.sites,
-        scenario.siteColumn,
-        scenario.partition);
+  private TextCorpus textCorpus() {
+    return new TextCorpus(
+        scenario.reading.texts(requireNonNull(scenario.data), scenario.text, scenario.label));
+  }
+
+  private int textSiteCount() {
+    requireNaturalSites();
+    return scenario.siteColumn == null
+        ? textCorpus().parts().size()
+        : textCorpus().read(scenario.siteColumn).size();
+  }
+
+  private void requireNaturalSites() {
+    if (scenario.data != null && scenario.siteColumn != null) {
+      return;
+    }
+    Require.that(
+        scenario.data != null && !Files.isRegularFile(scenario.data),
+        "--sites is missing: say how many, name a --site-column, or give --data a directory with a file or a folder for each site");
+    Require.that(
+        scenario.partition == null || scenario.partition.strip().equalsIgnoreCase("by-file"),
+        "--sites is missing: say how many for --partition %s, or leave that out, and each file or folder of %s is a site"
+            .formatted(scenario.partition, scenario.data));
   }
 
   private void choosePartition(String standard) {
@@ -159,20 +182,66 @@ final class ScenarioData {
   }
 
   /** Reads texts that are dealt whole, and takes their natural sites; null for running text. */
-  @Nullable TextRecords texts(JobSpec stated) {
-    TextRecords texts = textRequest().read(stated, listener::warning).orElse(null);
+  private @Nullable TextRecords texts(JobSpec job) {
+    boolean labelled = !job.model().textConfig().head().languageModel();
+    boolean whole =
+        labelled || scenario.text != null || scenario.label != null || scenario.siteColumn != null;
     Require.that(
-        texts == null || !scenario.reading.excludesTexts(),
+        scenario.data != null || !whole,
+        "--data is missing: the built-in plays have neither labels nor columns, so name a file or a directory of texts");
+    if (sites == null) {
+      requireNaturalSites();
+    } else if (!whole && isRunningText(job)) {
+      return null;
+    }
+    TextCorpus corpus = textCorpus();
+    SortedMap<String, TextDataset> parts = JobCorpus.texts(job, corpus, scenario.siteColumn);
+    DataWarnings.ofFiles(corpus.warnings(), listener::warning);
+    if (job.readsAnnotations()) {
+      parts.forEach((site, own) -> Misfits.of(job, own).requireNone(OneLine.of(site)));
+    }
+    if (labelled
+        && job.model().base() != null
+        && job.model().head().pairs() == null
+        && corpus.looksLikePairs()) {
+      listener.warning(
+          "the two text columns are joined into one text: to read them as a pair, the job must state data.pairs: true");
+    }
+    Require.that(
+        sites != null || !labelled || !corpus.isByLabel(JobCorpus.wholeLabels(job)),
+        "--sites is missing: the folders of %s are labels and not sites, so say how many sites share their texts"
+            .formatted(scenario.data));
+    Require.that(
+        !scenario.reading.excludesTexts(),
         "--decimal-comma and --resize are not for texts: leave them out");
     choosePartition(sites == null ? "by-file" : "iid");
     if (sites == null) {
-      sites = requireNonNull(texts).parts().size();
+      sites = parts.size();
     }
-    return texts;
+    return new TextRecords(parts, false);
+  }
+
+  /** A model of bytes can learn any file as it stands, also one with columns. */
+  private boolean isRunningText(JobSpec job) {
+    if (scenario.data == null) {
+      return true;
+    }
+    if (textCorpus().holdsConversations()) {
+      return false;
+    }
+    if (!job.model().textConfig().tokenizer().equals(TextModelConfig.BYTES)) {
+      return !textCorpus().hasColumns();
+    }
+    if (new TextCorpus(DataSource.of(scenario.data.toAbsolutePath().toString())).hasColumns()) {
+      listener.warning(
+          scenario.data
+              + " is read as plain text, with all its columns and their names: --text COLUMN reads only the texts");
+    }
+    return true;
   }
 
   /** Reads the job's table, and takes its natural sites; null if a trainer has its own data. */
-  SimulatedData.@Nullable TableRows table(JobSpec job) {
+  private @Nullable TableRows table(JobSpec job) {
     Require.that(
         scenario.text == null && scenario.label == null,
         "--text and --label are for texts, but the job reads a table: leave them out");
@@ -191,8 +260,8 @@ final class ScenarioData {
     }
     Path data = Require.stated(scenario.data, "the job reads a table: name it by --data FILE");
     DataSource source = scenario.reading.table(data, true);
-    SimulatedData.TableRows rows =
-        new SimulatedData.TableRows(
+    TableRows rows =
+        new TableRows(
             job.analysis() == null
                 ? listener.read(source)
                 : Table.read(source, DataLimits.standard(), true),
@@ -205,41 +274,42 @@ final class ScenarioData {
     return rows;
   }
 
-  ScaledRows testRows(Path test, TableConfig model) {
-    Table table = listener.read(scenario.reading.table(test, false));
-    testOverlap = dealt -> TestOverlap.ofRows(table, model, dealt);
-    return TestSets.rows(table, model, "--test", listener::warning).assembled(model.inputs() + 1);
-  }
-
-  ScoringSet.OfTexts testTexts(Path test, JobSpec job) {
-    SiteData texts =
-        TestAdvice.inSimulation(
-            () ->
-                TestSets.read(
-                    job,
-                    job.finetunesOnImages()
-                        ? scenario.reading.images(
-                            test, imageCorpus(test, job.data()).hasTable() ? scenario.label : null)
-                        : scenario.reading.texts(test, scenario.text, scenario.label),
-                    null,
-                    listener::warning));
-    testOverlap =
-        dealt ->
-            job.finetunesOnImages()
-                ? TestOverlap.ofImages(texts.images().orElseThrow(), dealt)
-                : TestOverlap.ofTexts(texts.texts(), dealt);
-    return TestSets.texts(job, texts, "--test " + test, listener::warning);
-  }
-
-  /** Warns if the test set that was read repeats the sites' data. */
-  void warnOfTestOverlap(SimulatedData dealt) {
-    testOverlap
-        .apply(dealt)
-        .ifPresent(
+  /** Reads the test set, and warns if it repeats the sites' data. */
+  TestSet testSet(Path path, SimulationOptions options) {
+    JobSpec job = options.job();
+    String name = "--test " + path;
+    SiteData test =
+        job.modelConfig() instanceof TableConfig
+            ? new SiteData(testTable(path), null)
+            : TestAdvice.inSimulation(
+                () -> JobCorpus.read(job, testSource(path, job), null, listener::warning));
+    ScoringSet records = Datasets.of(job, test).testSet(name, listener::warning);
+    TestOverlap.of(job, test, options.data())
+        .map(
             found ->
-                listener.warning(
-                    "--test %s: %s, so its scores may be too good: test on records that no site has"
-                        .formatted(scenario.test, found)));
+                name
+                    + ": "
+                    + found
+                    + ", so its scores may be too good: test on records that no site has")
+        .ifPresent(listener::warning);
+    return new TestSet(records, path);
+  }
+
+  /** A test set may lack the column of persons that the sites have. */
+  private Table testTable(Path path) {
+    Table table = listener.read(scenario.reading.table(path, false));
+    DataSource asAtSites = scenario.reading.table(path, true);
+    return asAtSites.person() != null
+            && Vocabulary.ofNames(table.names()).indexOf(asAtSites.person()) >= 0
+        ? listener.read(asAtSites)
+        : table;
+  }
+
+  private DataSource testSource(Path path, JobSpec job) {
+    return job.finetunesOnImages()
+        ? scenario.reading.images(
+            path, imageCorpus(path, job.data()).hasTable() ? scenario.label : null)
+        : scenario.reading.texts(path, scenario.text, scenario.label);
   }
 
   /** Reads texts that are dealt by paragraphs: each file of the data, or the built-in ones. */
@@ -278,7 +348,7 @@ final class ScenarioData {
     }
     DataProblems.ofEmpty(path.toString(), files.size() - texts.size()).ifPresent(problems::add);
     problems.addAll(
-        DataFindings.ofCopies(
+        DataProblems.ofCopies(
             texts.size()
                 - (int)
                     texts.stream().map(text -> ByteBuffer.wrap(text.bytes())).distinct().count()));

@@ -1,21 +1,11 @@
 package io.tributary.simulation.run;
 
-import io.tributary.client.data.DataFiles;
-import io.tributary.client.scoring.ScoringProgress;
-import io.tributary.client.scoring.ScoringSet;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
-import io.tributary.common.job.Scores;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.store.Json;
-import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.JobReader;
@@ -29,31 +19,23 @@ import io.tributary.simulation.virtual.Liars;
 import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
+import io.tributary.simulation.virtual.SimulatedRecords;
 import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.SimulationRules;
-import io.tributary.simulation.virtual.TestTexts;
+import io.tributary.simulation.virtual.TableRows;
+import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.simulation.virtual.TrainerProcesses;
-import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StoredJobs;
-import io.tributary.training.scoring.Estimate;
-import io.tributary.training.scoring.Metric;
-import io.tributary.training.table.ScaledRows;
-import io.tributary.training.table.TableEngine;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -90,14 +72,11 @@ public final class ScenarioRun {
         (stated.model().initialWeights() == null) == (scenario.initialWeights == null),
         "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
     requireOptionsFit(stated.modelConfig());
-    if (stated.finetunesOnImages()) {
-      return simulate(out, workers, stated, data.images(stated));
-    } else if (stated.modelConfig() instanceof TextModelConfig) {
-      return simulate(out, workers, stated, data.texts(stated));
-    }
-    SimulatedData.TableRows rows = data.table(stated);
+    SimulatedRecords rows = data.read(stated);
     try (TrainerProcesses processes =
-        scenario.trainer == null ? null : new TrainerProcesses(scenario.trainer, rows)) {
+        scenario.trainer == null
+            ? null
+            : new TrainerProcesses(scenario.trainer, (TableRows) rows)) {
       return simulate(out, workers, stated, processes == null ? rows : processes);
     }
   }
@@ -109,12 +88,7 @@ public final class ScenarioRun {
   public Shares deal() throws IOException {
     JobSpec stated = JobFiles.read(job, data::siteCount);
     Require.that(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
-    SimulatedData rows =
-        stated.finetunesOnImages()
-            ? data.images(stated)
-            : stated.modelConfig() instanceof TextModelConfig
-                ? data.texts(stated)
-                : data.table(stated);
+    SimulatedData rows = data.read(stated);
     return new Shares(stated.name(), Deal.of(resolve(Path.of(""), 1, rows)));
   }
 
@@ -161,6 +135,9 @@ public final class ScenarioRun {
                     Optional.ofNullable(scenario.initialWeights)
                         .map(weights -> new ModelDirectory(weights).description().config())),
             name -> JobReader.of(out.resolve("coordinator")).spec(name));
+    if (rows instanceof TextRecords texts) {
+      rows = texts.forRun(stated, partition, out, this::warn);
+    }
     if (stated.sites() != null) {
       Require.range("--sites", sites, 1, Partition.MAX_SITES);
       List<String> names =
@@ -199,8 +176,7 @@ public final class ScenarioRun {
         null,
         false,
         scenario.precision,
-        scenario.functions,
-        null);
+        scenario.functions);
   }
 
   private RunOutcome simulate(
@@ -209,24 +185,17 @@ public final class ScenarioRun {
     Require.that(
         scenario.test == null || stated.model().personal() == null,
         "--test does not go with model.personal: only the sites have whole models; leave it out");
-    ScaledRows tested =
-        scenario.test != null && stated.modelConfig() instanceof TableConfig table
-            ? data.testRows(scenario.test, table)
-            : null;
-    SimulationOptions options = Kinds.with(resolve(out, workers, rows), "test", tested);
+    SimulationOptions options = resolve(out, workers, rows);
     if (scenario.compare) {
       BaselineRuns.requirePossible(options);
     }
-    ScoringSet.OfTexts testTexts =
-        scenario.test == null || tested != null
-            ? null
-            : data.testTexts(scenario.test, options.job());
-    if (testTexts != null && options.job().evaluatesOnTest()) {
-      options = Kinds.with(options, "test-texts", inEveryRound(options.job(), testTexts));
+    TestSet test = scenario.test == null ? null : data.testSet(scenario.test, options);
+    if (options.job().evaluatesOnTest()) {
+      options = Kinds.with(options, "test", test);
     }
     Optional<Cluster> cluster = scenario.cluster();
     Require.that(
-        cluster.isEmpty() || options.testTexts() == null,
+        cluster.isEmpty() || options.test() == null || options.test().rows().isPresent(),
         "a cluster does not evaluate texts with evaluate.on: test: leave that key out");
     Require.that(
         cluster.isEmpty() || workers == null,
@@ -239,7 +208,7 @@ public final class ScenarioRun {
     }
 
     DataWarnings.ofSites(options, listener::warning);
-    data.warnOfTestOverlap(options.data());
+
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
     ModelDirectory model =
@@ -247,10 +216,8 @@ public final class ScenarioRun {
     RunOutcome.OnTest onTest = null;
     if (result.isCompleted() && options.job().evaluatesOnTest()) {
       onTest = new RunOutcome.OnTest(result.finalLoss(), result.scores());
-    } else if (result.isCompleted() && tested != null) {
-      onTest = onTest(stated, model, tested);
-    } else if (result.isCompleted() && testTexts != null) {
-      onTest = onTest(options.job(), model, testTexts);
+    } else if (result.isCompleted() && test != null) {
+      onTest = onTest(options.job(), model, test);
     }
     return new RunOutcome(
         options,
@@ -262,90 +229,16 @@ public final class ScenarioRun {
         warnings,
         scenario.compare && result.isCompleted()
             ? BaselineRuns.compare(
-                options,
-                model,
-                tested == null
-                    ? testTexts
-                    : ScoringSet.OfRows.all(model.description().table(), tested),
-                listener.scoring())
+                options, model, test == null ? null : test.records(), listener.scoring())
             : null);
   }
 
-  private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, ScoringSet.OfTexts texts) {
+  private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, TestSet test) {
     try (TrainingEngine engine = new TrainingEngine(scenario.threads, 1)) {
       float[] weights = model.weights(model.description());
       RoundRecord.HeldOut tested =
-          scored(job, engine, weights, texts, listener.scoring().of("--test"));
+          test.evaluate(job, engine, weights, listener.scoring().of("--test"));
       return new RunOutcome.OnTest(tested.loss(), tested.scores());
-    }
-  }
-
-  private TestTexts inEveryRound(JobSpec job, ScoringSet.OfTexts texts) throws IOException {
-    StringBuilder digests = new StringBuilder();
-    for (Path file : DataFiles.at(Objects.requireNonNull(scenario.test))) {
-      try (InputStream in = Files.newInputStream(file)) {
-        digests.append(scenario.test.relativize(file)).append(Sha256.hex(in));
-      }
-    }
-    return new TestTexts(
-        Sha256.hex(digests.toString().getBytes(StandardCharsets.UTF_8)),
-        (engine, weights) -> scored(job, engine, weights, texts, ScoringProgress.SILENT));
-  }
-
-  private static RoundRecord.HeldOut scored(
-      JobSpec job,
-      TrainingEngine engine,
-      float[] weights,
-      ScoringSet.OfTexts texts,
-      ScoringProgress progress) {
-    Evaluation evaluation = texts.evaluate(engine, weights, progress);
-    if (!Double.isFinite(evaluation.meanLoss())) {
-      return new RoundRecord.HeldOut(
-          null, 0, 0, "no loss: on the test data it is " + evaluation.meanLoss(), List.of());
-    }
-    AnswerSums answers =
-        texts.model().head().languageModel()
-            ? new AnswerSums(List.of(evaluation.rightCount()), List.of())
-            : evaluation.answers();
-    Scores scores = answers.scores(job, evaluation.targetCount());
-    if (scores != null
-        && (job.objective() == Objective.CLASSIFICATION
-            || job.objective() == Objective.MULTI_LABEL)) {
-      scores =
-          asEvaluated(
-              scores,
-              texts
-                  .score(engine, weights, progress)
-                  .scores(texts.model().head().classes(), () -> {}));
-    }
-    return new RoundRecord.HeldOut(
-        evaluation.meanLoss(),
-        evaluation.totalLoss(),
-        evaluation.targetCount(),
-        "on the test data",
-        List.of(),
-        scores,
-        null);
-  }
-
-  /** Takes the AUC and the macro-F1 that {@code evaluate} computes from single records. */
-  private static Scores asEvaluated(Scores summed, Map<Metric, Estimate> exact) {
-    Estimate auc = exact.get(Metric.AUC);
-    Estimate macroF1 = exact.get(Metric.MACRO_F1);
-    Map<String, @Nullable Object> fields = new HashMap<>(Json.fields(summed));
-    fields.put("auc", auc == null ? null : auc.value());
-    fields.put("aucInterval", auc == null ? null : auc.interval());
-    fields.put("macroF1", macroF1 == null ? null : macroF1.value());
-    return Json.MAPPER.convertValue(fields, Scores.class);
-  }
-
-  private static RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, ScaledRows rows)
-      throws IOException {
-    try (TableEngine engine =
-        new TableEngine(model.description().table(), model.weights(model.description()))) {
-      Evaluation evaluation = engine.evaluate(rows, done -> {});
-      return new RunOutcome.OnTest(
-          evaluation.meanLoss(), evaluation.answers().scores(job.data(), rows.count()));
     }
   }
 }

@@ -1,26 +1,19 @@
 package io.tributary.simulation.run;
 
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.data.Table;
-import io.tributary.client.data.TableReading;
-import io.tributary.client.data.TextDataset;
-import io.tributary.common.model.TableConfig;
-import io.tributary.simulation.virtual.ImageRecords;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.random.CounterRandom;
 import io.tributary.simulation.virtual.SimulatedData;
-import io.tributary.simulation.virtual.TextRecords;
-import io.tributary.training.table.ScaledRows;
+import io.tributary.simulation.virtual.SimulatedRecords;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
-/** Counts the records of a test set that the sites have too. */
+/** Counts the records and the persons of a test set that the sites have too. */
 final class TestOverlap {
   /** Shorter lines of running text, such as headings, recur in unrelated texts. */
   private static final int MIN_LINE_LENGTH = 40;
@@ -30,80 +23,53 @@ final class TestOverlap {
 
   private TestOverlap() {}
 
-  static Optional<String> ofTexts(TextDataset test, SimulatedData sites) {
-    if (sites instanceof TextRecords records) {
-      return shared(
-          texts(test).toList(),
-          records.parts().values().stream().flatMap(TestOverlap::texts),
-          "texts");
+  static Optional<String> of(JobSpec job, SiteData testData, SimulatedData sites) {
+    if (sites instanceof SimulatedData.Texts running) {
+      return copies(
+          longLines(testData.texts().bytes()),
+          running.texts().stream().flatMapToLong(text -> longLines(text.bytes())),
+          "long lines",
+          false);
     }
-    return sites instanceof SimulatedData.Texts running
-        ? shared(
-            longLines(test.bytes()).toList(),
-            running.texts().stream().flatMap(text -> longLines(text.bytes())),
-            "long lines")
-        : Optional.empty();
+    Dataset test = Datasets.of(job, testData);
+    Dataset known = Datasets.of(job, ((SimulatedRecords) sites).all());
+    return copies(test.identities(), known.identities(), test.unit(), test.repeatsByChance())
+        .or(() -> persons(test, known));
   }
 
-  static Optional<String> ofImages(SiteImages test, SimulatedData sites) {
-    if (!(sites instanceof ImageRecords records)) {
-      return Optional.empty();
-    }
-    SiteImages all = records.all();
-    Set<Long> images =
-        IntStream.range(0, all.count()).mapToObj(all::identity).collect(Collectors.toSet());
-    Set<Long> patients =
-        IntStream.range(0, all.count()).mapToObj(all::group).collect(Collectors.toSet());
-    long ofPatients =
-        IntStream.range(0, test.count())
-            .filter(image -> patients.contains(test.group(image)))
-            .count();
-    return finding(
-            IntStream.range(0, test.count())
-                .filter(image -> images.contains(test.identity(image)))
-                .count(),
-            test.count(),
-            "images")
-        .or(
-            () ->
-                Optional.of(
-                        "%d of its %d images are of patients whom the sites have too"
-                            .formatted(ofPatients, test.count()))
-                    .filter(any -> ofPatients > 0));
-  }
-
-  private static Stream<String> texts(TextDataset texts) {
-    return IntStream.range(0, texts.textCount()).mapToObj(i -> texts.annotated(i).text().strip());
-  }
-
-  private static Stream<String> longLines(byte[] text) {
+  private static LongStream longLines(byte[] text) {
     return new String(text, StandardCharsets.UTF_8)
         .lines()
         .map(String::strip)
-        .filter(line -> line.length() >= MIN_LINE_LENGTH);
+        .filter(line -> line.length() >= MIN_LINE_LENGTH)
+        .mapToLong(CounterRandom::streamOf);
   }
 
-  private static Optional<String> shared(List<String> test, Stream<String> sites, String unit) {
-    Set<String> unseen = new HashSet<>(test);
-    sites.forEach(unseen::remove);
-    return finding(test.stream().filter(text -> !unseen.contains(text)).count(), test.size(), unit);
+  private static long shared(long[] tested, long[] sorted) {
+    return LongStream.of(tested).filter(hash -> Arrays.binarySearch(sorted, hash) >= 0).count();
   }
 
-  private static Optional<String> finding(long shared, int all, String unit) {
+  private static Optional<String> persons(Dataset test, Dataset known) {
+    long[] tested = test.persons().toArray();
+    long shared = tested.length == 0 ? 0 : shared(tested, known.persons().sorted().toArray());
     return shared == 0
         ? Optional.empty()
-        : Optional.of("%d of its %d %s are also in the sites' data".formatted(shared, all, unit));
+        : Optional.of(
+            "%d of its %d %s are of persons whom the sites have too"
+                .formatted(shared, test.count(), test.unit()));
   }
 
-  static Optional<String> ofRows(Table test, TableConfig model, SimulatedData sites) {
-    if (!(sites instanceof SimulatedData.TableRows rows)) {
+  private static Optional<String> copies(
+      LongStream test, LongStream sites, String unit, boolean repeatByChance) {
+    long[] known = sites.sorted().toArray();
+    long[] tested = test.toArray();
+    long shared = shared(tested, known);
+    String found =
+        "%d of its %d %s are also in the sites' data".formatted(shared, tested.length, unit);
+    if (shared == 0) {
       return Optional.empty();
-    }
-    long[] known = sortedHashes(rows.table(), model);
-    long[] tested = sortedHashes(test, model);
-    long shared = LongStream.of(tested).filter(row -> Arrays.binarySearch(known, row) >= 0).count();
-    if (shared == 0 || model.image() != null) {
-      return finding(shared, tested.length, "images");
+    } else if (!repeatByChance) {
+      return Optional.of(found);
     }
     // A new row equals a known one about as often as a known row equals another (Good-Turing).
     // One more pair is assumed, because a small table may have none by luck.
@@ -119,28 +85,6 @@ final class TestOverlap {
     double variance = expected * (1 - chance) * (1 + 2.0 * tested.length / known.length);
     return shared <= expected + DEVIATIONS * Math.sqrt(variance)
         ? Optional.empty()
-        : finding(shared, tested.length, "rows")
-            .map(found -> found + " (chance explains about " + Math.round(expected) + ")");
-  }
-
-  /** Of the features and the label of each usable row. */
-  private static long[] sortedHashes(Table table, TableConfig model) {
-    TableReading reading = new TableReading(table, IntStream.range(0, table.rows()), model);
-    int[] usable = reading.missingColumns().isEmpty() ? reading.usable() : new int[0];
-    ScaledRows.Source source =
-        model.image() == null
-            ? (row, into) -> reading.read(usable[row], into)
-            : reading.scaled(usable, model.features()).source();
-    float[] values = new float[model.inputs() + 1];
-    long[] hashes = new long[usable.length];
-    for (int row = 0; row < hashes.length; row++) {
-      source.read(row, values);
-      for (float value : values) {
-        hashes[row] =
-            Long.rotateLeft((hashes[row] + Float.floatToIntBits(value)) * 0x9E3779B97F4A7C15L, 31);
-      }
-    }
-    Arrays.sort(hashes);
-    return hashes;
+        : Optional.of(found + " (chance explains about " + Math.round(expected) + ")");
   }
 }

@@ -77,7 +77,7 @@ public final class AnalysisPreview {
       SimulationOptions options, Consumer<String> warnings) {
     JobSpec job = options.job();
     SortedMap<String, List<String>> refusals = new TreeMap<>();
-    if (job.analysis() == null || !(options.data() instanceof SimulatedData.TableRows data)) {
+    if (job.analysis() == null || !(options.data() instanceof TableRows data)) {
       return refusals;
     }
     SortedMap<SiteName, int[]> shares = data.shares(job, options.partition(), options.sites());

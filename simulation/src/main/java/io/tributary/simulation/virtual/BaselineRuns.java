@@ -5,18 +5,16 @@ import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.ComparedModel;
 import io.tributary.client.scoring.ModelComparison;
-import io.tributary.client.scoring.ScoringProgress;
-import io.tributary.client.scoring.ScoringSet;
 import io.tributary.client.scoring.SiteSplit;
-import io.tributary.common.config.UserErrorException;
+import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.HomeLedger;
-import io.tributary.training.TrainingEngine;
 import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.scoring.ScoringProgress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -139,7 +135,7 @@ public final class BaselineRuns {
                 sites.stream().map(SiteSplit::validation), Stream.ofNullable(test).map(Test::set))
             .toList();
     WorkerPool.Piece<Run> pooling =
-        submit(
+        workers.compute(
             0,
             engine ->
                 compared(
@@ -154,7 +150,7 @@ public final class BaselineRuns {
       Baseline alone = Baseline.alone(job, site, aggregated.size());
       String name = "%s alone (%d of %d)".formatted(site.site(), index + 1, sites.size());
       runs.add(
-          submit(
+          workers.compute(
               index + 1,
               engine ->
                   compared(
@@ -164,7 +160,7 @@ public final class BaselineRuns {
                       bySite,
                       test)));
     }
-    Run pooled = take(pooling);
+    Run pooled = WorkerPool.resultOf(pooling);
     ModelComparison onTest =
         test == null
             ? null
@@ -188,7 +184,7 @@ public final class BaselineRuns {
             new TreeMap<>(),
             onTest);
     for (int i = 0; i < sites.size(); i++) {
-      Run run = take(runs.get(i));
+      Run run = WorkerPool.resultOf(runs.get(i));
       String name = sites.get(i).site().value();
       comparison.alone().put(name, run.onAll());
       comparison.onOwnRecords().put(name, Objects.requireNonNull(run.onOwn()));
@@ -229,7 +225,9 @@ public final class BaselineRuns {
   private @Nullable Test scoreTest(ModelDirectory model, ScoringSet set) {
     float[] weights = model.weights(model.description());
     ScoredRecords scored =
-        take(submit(0, engine -> set.score(engine, weights, progress.of("federated on --test"))));
+        WorkerPool.resultOf(
+            workers.compute(
+                0, engine -> set.score(engine, weights, progress.of("federated on --test"))));
     return scored.isFinite() ? new Test(set, scored) : null;
   }
 
@@ -248,33 +246,13 @@ public final class BaselineRuns {
               .ownModel(description.round(), job, shared)
               .orElse(shared);
       scored.add(
-          take(
-              submit(
+          WorkerPool.resultOf(
+              workers.compute(
                   0,
                   engine ->
                       site.validation()
                           .score(engine, weights, progress.of("federated at " + name)))));
     }
     return scored;
-  }
-
-  private <R> WorkerPool.Piece<R> submit(int turn, Function<TrainingEngine, R> work) {
-    return workers.submit(turn, 1, 0, false, control -> workers.train(work));
-  }
-
-  private static <R> R take(WorkerPool.Piece<R> piece) {
-    try {
-      return piece.take();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof Error error) {
-        throw error;
-      }
-      throw e.getCause() instanceof UserErrorException error
-          ? error
-          : new IllegalStateException("the comparison failed", e.getCause());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted during the comparison", e);
-    }
   }
 }

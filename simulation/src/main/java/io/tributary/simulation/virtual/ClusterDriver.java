@@ -75,7 +75,7 @@ final class ClusterDriver implements RemoteSum {
     } else if (options.data() instanceof TrainerProcesses) {
       why =
           "a cluster starts no trainer in another language: take a model of Tributary's, or --network";
-    } else if (options.data() instanceof SimulatedData.TableRows rows
+    } else if (options.data() instanceof TableRows rows
         && (rows.table().source().database() != null || rows.table().holdsPictures())) {
       why =
           "a cluster reads neither a database nor images for a network from scratch: give it a file with a table";

@@ -69,6 +69,7 @@ public final class ClusterNode implements Cluster.Node {
       String siteColumn,
       NetworkKind network,
       boolean textRecords,
+      boolean byTenths,
       String images) {}
 
   /** How a site's work ended; one of refusal, digest and evaluation is there. */
@@ -92,8 +93,7 @@ public final class ClusterNode implements Cluster.Node {
   /** All that a node needs but a base model and images: nodes share no disk with the driver. */
   static byte[] recipe(SimulationOptions options) throws IOException {
     List<SourceText> files = new ArrayList<>();
-    SimulatedData.TableRows rows =
-        options.data() instanceof SimulatedData.TableRows table ? table : null;
+    TableRows rows = options.data() instanceof TableRows table ? table : null;
     String source = null;
     if (options.data() instanceof TextRecords texts) {
       files.addAll(texts.serialized());
@@ -135,6 +135,7 @@ public final class ClusterNode implements Cluster.Node {
                     rows == null ? null : rows.siteColumn(),
                     rows == null || rows.network() == null ? null : rows.kind(),
                     options.data() instanceof TextRecords,
+                    options.data().dealsTextsByTenths(),
                     options.data() instanceof ImageRecords images ? archiveName(images) : null))));
     long bytes = files.stream().mapToLong(file -> Integer.BYTES + file.bytes().length).sum();
     if (bytes > MAX_RECIPE_BYTES) {
@@ -193,7 +194,7 @@ public final class ClusterNode implements Cluster.Node {
       for (String name : head.names()) {
         texts.put(name, TextDatasets.deserialize(next(parts)));
       }
-      data = new TextRecords(texts);
+      data = new TextRecords(texts, head.byTenths());
     } else if (head.table() == null) {
       data =
           new SimulatedData.Texts(
@@ -210,7 +211,7 @@ public final class ClusterNode implements Cluster.Node {
               DataSource.class,
               "the driver's table");
       data =
-          new SimulatedData.TableRows(
+          new TableRows(
               Table.read(
                   Kinds.with(source, "path", scratch.resolve(source.path()).toString()),
                   DataLimits.standard()),

@@ -1,6 +1,8 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.data.SiteImages;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.tls.SiteName;
@@ -11,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -31,54 +32,22 @@ public record Deal(
     JobSpec job = options.job();
     SortedMap<String, List<Integer>> sites = new TreeMap<>();
     Columns columns;
-    if (options.data() instanceof SimulatedData.TableRows rows) {
-      List<List<Integer>> all = rows.classes(job);
-      List<List<Integer>> classes = all.stream().filter(own -> !own.isEmpty()).toList();
-      IntFunction<String> label = rows.labels(job);
+    if (options.data() instanceof SimulatedRecords records) {
+      Dataset all = Datasets.of(job, records.all());
+      List<LabelClass> classes =
+          records.classes(job, all, IntStream.range(0, all.count())).stream()
+              .filter(each -> !each.records().isEmpty())
+              .toList();
       columns =
           new Columns(
-              classes.stream()
-                  .map(
-                      own ->
-                          String.join(
-                              " to ",
-                              Stream.of(own.get(0), own.get(own.size() - 1))
-                                  .map(label::apply)
-                                  .distinct()
-                                  .toList()))
-                  .toList(),
-              classes.stream().map(List::size).toList(),
+              classes.stream().map(each -> each.name().get()).toList(),
+              classes.stream().map(each -> each.records().size()).toList(),
               options.sites());
       sites.putAll(
           columns.count(
               classes,
-              rows.table().rows(),
-              rows.shares(job, options.partition(), options.sites(), all)));
-    } else if (options.data() instanceof ImageRecords images) {
-      SiteImages all = images.all();
-      Map<String, List<Integer>> named = ImageRecords.byClass(job, all.count(), all::label);
-      List<List<Integer>> classes = List.copyOf(named.values());
-      columns =
-          new Columns(
-              List.copyOf(named.keySet()),
-              classes.stream().map(List::size).toList(),
-              options.sites());
-      sites.putAll(
-          columns.count(
-              classes, all.count(), images.shares(job, options.partition(), options.sites())));
-    } else if (options.data() instanceof TextRecords texts) {
-      SortedMap<String, List<Integer>> named = texts.classes();
-      List<List<Integer>> classes = List.copyOf(named.values());
-      columns =
-          new Columns(
-              List.copyOf(named.keySet()),
-              classes.stream().map(List::size).toList(),
-              options.sites());
-      sites.putAll(
-          columns.count(
-              classes,
-              texts.count(),
-              texts.shares(options.partition(), options.sites(), job.seed())));
+              all.count(),
+              records.shares(job, all, options.partition(), options.sites())));
     } else {
       List<SourceText> texts = ((SimulatedData.Texts) options.data()).texts();
       columns =
@@ -125,12 +94,12 @@ public record Deal(
 
     /** How many of its rows each site has in each column. */
     Map<String, List<Integer>> count(
-        List<List<Integer>> classes, int rows, Map<SiteName, int[]> shares) {
+        List<LabelClass> classes, int rows, Map<SiteName, int[]> shares) {
       Map<String, List<Integer>> sites = new TreeMap<>();
       int[] classOf = new int[rows];
       Arrays.fill(classOf, -1); // a row that the job cannot use
       for (int c = 0; c < classes.size(); c++) {
-        for (int row : classes.get(c)) {
+        for (int row : classes.get(c).records()) {
           classOf[row] = c;
         }
       }

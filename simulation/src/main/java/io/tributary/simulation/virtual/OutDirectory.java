@@ -35,7 +35,11 @@ import java.util.stream.Stream;
  */
 final class OutDirectory {
   private static final String IDENTITY = "simulation.json";
-  private static final int FORMAT = 1;
+  private static final int FIRST_FORMAT = 1;
+
+  /** Only runs that deal texts by tenths have it, so earlier releases still resume all others. */
+  private static final int FORMAT = 2;
+
   private static final String TEXTS = "texts";
   private static final String THREADS = "--threads";
 
@@ -86,6 +90,11 @@ final class OutDirectory {
     return new OutDirectory(path);
   }
 
+  static boolean hasFirstFormat(Path out) throws IOException {
+    Path file = out.resolve(IDENTITY);
+    return Files.exists(file) && read(file).path("format").asInt() == FIRST_FORMAT;
+  }
+
   static OptionalInt contextLength(Path out) throws IOException {
     Path file = out.resolve(IDENTITY);
     return Files.exists(file)
@@ -95,7 +104,7 @@ final class OutDirectory {
 
   private static ObjectNode identity(SimulationOptions options) throws IOException {
     ObjectNode identity = Json.MAPPER.createObjectNode();
-    identity.put("format", FORMAT);
+    identity.put("format", options.data().dealsTextsByTenths() ? FORMAT : FIRST_FORMAT);
     identity.put("--sites", options.sites());
     identity.put("--partition", options.partition().toString());
     identity.put("--dropout", options.dropout());

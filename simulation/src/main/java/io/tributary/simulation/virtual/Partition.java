@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * How texts or rows are dealt to the sites. Each goes to exactly one site, by (data, sites, seed)
@@ -234,6 +236,30 @@ public sealed interface Partition {
       named.put(siteName(i, sites), dealt.get(i));
     }
     return named;
+  }
+
+  /** Deals the records of these classes by any partition but {@code by-file}. */
+  default <T> List<List<T>> dealRecords(List<List<T>> classes, int sites, long seed) {
+    Optional<List<List<T>>> skewed = new Skews<>(classes, sites, seed).deal(this);
+    if (skewed.isPresent()) {
+      return skewed.get();
+    }
+    long count = classes.stream().mapToLong(List::size).sum();
+    Supplier<Supplier<T>> draws = draws(classes, record -> 1, seed);
+    List<List<T>> shares = new ArrayList<>();
+    for (int i = 0; i < sites; i++) {
+      shares.add(
+          Stream.generate(draws.get()).limit(count * (i + 1) / sites - count * i / sites).toList());
+    }
+    return shares;
+  }
+
+  /** Whether it gives the sites different shares of the classes. */
+  default boolean skewsClasses() {
+    return this instanceof Dirichlet
+        || this instanceof LabelDirichlet
+        || this instanceof Shards
+        || this instanceof Labels;
   }
 
   /** What each site, from the first to the last, takes its paragraphs or rows from. */

@@ -303,10 +303,7 @@ public final class Simulation {
 
   private Optional<TestData> testData(WorkerPool workers, Optional<CustomRounds> custom) {
     if (options.test() != null) {
-      return Optional.of(model -> new TestRows(job, options.test()).judge(model, workers));
-    }
-    if (options.testTexts() != null) {
-      return Optional.of(model -> options.testTexts().evaluate(model, workers));
+      return Optional.of(model -> options.test().evaluate(job, model, workers));
     }
     return custom.map(functions -> functions::test);
   }

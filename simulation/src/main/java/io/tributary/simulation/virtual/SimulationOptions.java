@@ -9,7 +9,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.engine.Precision;
-import io.tributary.training.table.ScaledRows;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.SortedMap;
 
@@ -29,11 +29,10 @@ import java.util.SortedMap;
  * @param liars who lies, and how
  * @param masks whether a masked job's masks are put in; the model is the same without them
  * @param initialWeights the directory of the model that the job starts from; or null
- * @param test rows that no site has, for a job with {@code evaluate.on: test}; or null
+ * @param test records that no site has, for a job with {@code evaluate.on: test}; or null
  * @param keepSpools whether the coordinator keeps the updates of published rounds
  * @param precision as {@code training.precision} of a deployed site
  * @param functions of the user, which take part in every round; or null
- * @param testTexts in place of {@code test}, for a job on texts; or null
  */
 public record SimulationOptions(
     JobSpec job,
@@ -48,11 +47,10 @@ public record SimulationOptions(
     Liars liars,
     boolean masks,
     Path initialWeights,
-    ScaledRows test,
+    TestSet test,
     boolean keepSpools,
     String precision,
-    ServerFunctions functions,
-    TestTexts testTexts) {
+    ServerFunctions functions) {
   /** With the precision that suits the processor. */
   public SimulationOptions(
       JobSpec job,
@@ -67,7 +65,7 @@ public record SimulationOptions(
       Liars liars,
       boolean masks,
       Path initialWeights,
-      ScaledRows test,
+      TestSet test,
       boolean keepSpools) {
     this(
         job,
@@ -85,7 +83,6 @@ public record SimulationOptions(
         test,
         keepSpools,
         Precision.AUTO.toString(),
-        null,
         null);
   }
 
@@ -158,11 +155,8 @@ public record SimulationOptions(
   }
 
   /** Equal for equal test sets; null without one. */
-  String testDigest() {
-    if (test != null) {
-      return new TestRows(job, test).digest();
-    }
-    return testTexts != null ? testTexts.digest() : functions == null ? null : functions.test();
+  String testDigest() throws IOException {
+    return test != null ? test.digest() : functions == null ? null : functions.test();
   }
 
   Precision products() {

@@ -1,22 +1,24 @@
 package io.tributary.simulation.virtual;
 
-import static io.tributary.common.config.UserErrorException.usage;
-
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -25,87 +27,76 @@ import java.util.stream.IntStream;
  *
  * @param parts the texts of each file, folder or value of a site column: the sites of {@code
  *     by-file}
+ * @param dealsTextsByTenths whether the labels are numbers that are dealt by their tenths. Else
+ *     each label is a class
  */
-public record TextRecords(SortedMap<String, TextDataset> parts) implements SimulatedData {
+public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsTextsByTenths)
+    implements SimulatedRecords {
+  /**
+   * Returns the texts as the run in this directory deals them. Earlier releases made a class of
+   * each number, and a run that they began must keep its sites.
+   */
+  public TextRecords forRun(JobSpec job, Partition partition, Path out, Consumer<String> warnings)
+      throws IOException {
+    if (job.objective() != Objective.REGRESSION || !partition.skewsClasses()) {
+      return this;
+    }
+    boolean earlier = OutDirectory.hasFirstFormat(out);
+    if (earlier) {
+      warnings.accept(
+          "the run in %s keeps its sites, for which each number was a class, so they may hardly differ: with another --out, %s deals by the tenths of the label"
+              .formatted(out, partition));
+    }
+    return new TextRecords(parts, !earlier);
+  }
+
+  @Override
+  public SiteData all() {
+    return SiteData.of(TextDatasets.concat(parts.values()));
+  }
+
+  @Override
+  public SortedMap<String, List<Integer>> naturalSites(JobSpec job) {
+    return SimulatedRecords.numbered(parts, TextDataset::textCount);
+  }
+
   @Override
   public SortedMap<SiteName, Site> deal(JobSpec job, Partition partition, int sites, int threads) {
-    SortedMap<SiteName, Site> dealt = new TreeMap<>();
-    if (partition instanceof Partition.ByFile) {
-      naturalSites(sites).forEach((name, texts) -> dealt.put(name, site(texts)));
-    } else {
-      TextDataset all = TextDatasets.concat(parts.values());
-      shares(partition, sites, job.seed())
-          .forEach((name, own) -> dealt.put(name, site(TextDatasets.select(all, own))));
+    if (!(partition instanceof Partition.ByFile)) {
+      return SimulatedRecords.super.deal(job, partition, sites, threads);
     }
+    // A part keeps its empty texts, which a private job counts as records.
+    SortedMap<SiteName, Site> dealt = new TreeMap<>();
+    named(parts, sites)
+        .forEach((name, own) -> dealt.put(name, Site.keeping(own.textCount(), SiteData.of(own))));
     return dealt;
   }
 
-  private static Site site(TextDataset texts) {
-    SiteData data = SiteData.of(texts); // one for all tasks: it keeps its tokens
-    return Site.of(texts.textCount(), () -> data);
+  @Override
+  public List<LabelClass> classes(JobSpec job, Dataset all, IntStream records) {
+    if (dealsTextsByTenths) {
+      return SimulatedRecords.super.classes(job, all, records);
+    }
+    List<String> partOf = new ArrayList<>();
+    parts.forEach((name, own) -> partOf.addAll(Collections.nCopies(own.textCount(), name)));
+    return LabelClass.ofLabels(
+        records, text -> Objects.requireNonNullElse(all.label(text), partOf.get(text)));
   }
 
-  /** In the order of the parts. */
-  private Map<SiteName, TextDataset> naturalSites(int sites) {
-    if (sites != parts.size()) {
-      throw usage(
-          "--sites is %d but the texts have %d sites: leave it out".formatted(sites, parts.size()));
-    }
-    Set<String> taken = new HashSet<>();
-    Map<SiteName, TextDataset> named = new LinkedHashMap<>();
-    parts.forEach((name, texts) -> named.put(FileSites.unique(name, taken), texts));
-    return named;
-  }
-
-  /** The texts of each class, numbered through all parts. */
-  SortedMap<String, List<Integer>> classes() {
-    SortedMap<String, List<Integer>> classes = new TreeMap<>();
-    int next = 0;
-    for (Map.Entry<String, TextDataset> part : parts.entrySet()) {
-      for (int text = 0; text < part.getValue().textCount(); text++) {
-        String name = Objects.requireNonNullElse(part.getValue().label(text), part.getKey());
-        classes.computeIfAbsent(name, absent -> new ArrayList<>()).add(next++);
-      }
-    }
-    return classes;
-  }
-
-  /** Each site's texts by those numbers, ascending. */
-  SortedMap<SiteName, int[]> shares(Partition partition, int sites, long seed) {
-    if (partition instanceof Partition.ByFile) {
-      SortedMap<SiteName, int[]> shares = new TreeMap<>();
-      int first = 0;
-      for (Map.Entry<SiteName, TextDataset> site : naturalSites(sites).entrySet()) {
-        int end = first + site.getValue().textCount();
-        shares.put(site.getKey(), IntStream.range(first, end).toArray());
-        first = end;
-      }
-      return shares;
-    }
-    if (partition instanceof Partition.Noise) {
-      throw usage(
-          "--partition "
-              + partition
-              + " adds noise to numbers, and texts have none: choose another one");
-    }
-    if (sites > count()) {
-      throw usage(
-          "--sites is %d but there are only %d texts: lower --sites or give more by --data"
-              .formatted(sites, count()));
-    }
-    List<List<Integer>> classes = List.copyOf(classes().values());
-    if (classes.size() == 1
-        && !(partition instanceof Partition.Iid || partition instanceof Partition.Quantity)) {
-      throw usage(
-          "--partition "
-              + partition
-              + " deals by class, but these texts are all of one: name a column of classes by --label, or choose iid or quantity:A");
-    }
-    return RowShares.deal(classes, partition, sites, seed);
-  }
-
-  int count() {
-    return parts.values().stream().mapToInt(TextDataset::textCount).sum();
+  @Override
+  public void requireDealable(Partition partition, int sites, int classes, int groups) {
+    Require.that(
+        !(partition instanceof Partition.Noise),
+        "--partition %s adds noise to numbers, and texts have none: choose another one"
+            .formatted(partition));
+    Require.that(
+        sites <= groups,
+        "--sites is %d but there are only %d texts: lower --sites or give more by --data"
+            .formatted(sites, groups));
+    Require.that(
+        classes > 1 || !partition.skewsClasses(),
+        "--partition %s deals by class, but these texts are all of one: name a column of classes by --label, or choose iid or quantity:A"
+            .formatted(partition));
   }
 
   /** The parts as bytes, for the nodes of a cluster. */

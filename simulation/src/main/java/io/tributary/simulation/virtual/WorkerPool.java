@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.Precision;
 import java.util.ArrayList;
@@ -303,5 +304,27 @@ final class WorkerPool implements AutoCloseable {
 
   private synchronized boolean closed() {
     return closed;
+  }
+
+  /** Submits work on a worker's engine that is no site's task: a test or a comparison. */
+  <R> Piece<R> compute(int turn, Function<TrainingEngine, R> work) {
+    return submit(turn, 1, 0, false, control -> train(work));
+  }
+
+  /** Waits for such work. A user's error is thrown as it is. */
+  static <R> R resultOf(Piece<R> piece) {
+    try {
+      return piece.take();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error;
+      }
+      throw e.getCause() instanceof UserErrorException error
+          ? error
+          : new IllegalStateException("a test or a comparison failed", e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted during a test or a comparison", e);
+    }
   }
 }

@@ -104,7 +104,7 @@ class ClusterTest {
     return Simulation.run(
         new SimulationOptions(
             job,
-            new SimulatedData.TableRows(table, null, null, null),
+            new TableRows(table, null, null, null),
             "north",
             6,
             Partition.parse("dirichlet:2"),

@@ -8,9 +8,11 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
+import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.table.ScaledRows;
@@ -63,6 +65,11 @@ evaluate: {every: 2, on: test}
     scratch.close();
   }
 
+  private TestSet testSet(ScaledRows rows) {
+    return new TestSet(
+        ScoringSet.OfRows.all((TableConfig) JobSpec.fromYaml(JOB).modelConfig(), rows), directory);
+  }
+
   private SimulationOptions options(String job, String partition, int workers, String out)
       throws IOException {
     Path file =
@@ -73,7 +80,7 @@ evaluate: {every: 2, on: test}
                 .collect(Collectors.joining("", "x,y\n", "")));
     return new SimulationOptions(
         JobSpec.fromYaml(job),
-        new SimulatedData.TableRows(
+        new TableRows(
             Table.read(DataSource.of(file.toString()), DataLimits.standard()), null, null, null),
         "rows",
         6,
@@ -85,7 +92,7 @@ evaluate: {every: 2, on: test}
         Liars.NONE,
         false,
         null,
-        TEST,
+        testSet(TEST),
         false);
   }
 
@@ -160,7 +167,8 @@ evaluate: {every: 2, on: test}
     }
     assertThatThrownBy(
             () ->
-                Simulation.run(Kinds.with(cut, "test", TEST.plus(TEST)), SimulationListener.SILENT))
+                Simulation.run(
+                    Kinds.with(cut, "test", testSet(TEST.plus(TEST))), SimulationListener.SILENT))
         .hasMessageContaining("--test");
     SimulationResult again = Simulation.run(cut, SimulationListener.SILENT);
 
@@ -223,10 +231,7 @@ evaluate: {every: 2, on: test}
   void theNoiseOfASiteHasItsVarianceAndStaysWithItsRows() throws IOException {
     SimulationOptions options = options(JOB, "noise:0.5", 1, "noisy");
     SiteData third =
-        new SiteData(
-            ((SimulatedData.TableRows) options.data()).table(),
-            null,
-            options.partition().noise(2, 6));
+        new SiteData(((TableRows) options.data()).table(), null, options.partition().noise(2, 6));
     ScaledRows noisy = third.noisy(TEST, options.job());
     DoubleSummaryStatistics squares = new DoubleSummaryStatistics();
     float[][] read = new float[3][2];

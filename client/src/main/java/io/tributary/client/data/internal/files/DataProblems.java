@@ -4,11 +4,17 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Collects what is wrong while data is read: the first of them in words, the others as a count. */
 public final class DataProblems {
+  private static final int MAX_NAMED = 20;
+
   private final int most;
   private final List<DataProblem> kept = new ArrayList<>();
   private long leftOut;
@@ -72,5 +78,37 @@ public final class DataProblems {
                 path,
                 null,
                 count + " rows or files hold no text: they are left out"));
+  }
+
+  /** Makes a warning about the data as a whole. */
+  public static DataProblem warning(String message) {
+    return new DataProblem(DataProblem.Severity.WARNING, null, null, message);
+  }
+
+  /** Warns of so many texts that equal an earlier one, if there are any. */
+  public static List<DataProblem> ofCopies(int copies) {
+    return copies == 0
+        ? List.of()
+        : List.of(
+            warning(
+                copies + " texts are exact copies of others: they count as often as they occur"));
+  }
+
+  /** Warns of the records that a private job cannot use, if there are any. */
+  public static List<DataProblem> ofUnusable(String unit, int count, IntPredicate usable) {
+    List<Integer> places =
+        IntStream.range(0, count).filter(usable.negate()).mapToObj(place -> place + 1).toList();
+    return places.isEmpty()
+        ? List.of()
+        : List.of(
+            warning(
+                "%d %s are of no use to this job: they keep their place and teach nothing. The first, counted from 1: %s"
+                    .formatted(places.size(), unit, places.stream().limit(MAX_NAMED).toList())));
+  }
+
+  /** Lists the first of these names, and counts the others. */
+  public static String some(Collection<?> names) {
+    return names.stream().limit(MAX_NAMED).map(String::valueOf).collect(Collectors.joining(", "))
+        + (names.size() > MAX_NAMED ? " and " + (names.size() - MAX_NAMED) + " more" : "");
   }
 }

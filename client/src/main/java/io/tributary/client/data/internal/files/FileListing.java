@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists a site's files in the order that {@code DataFiles} describes, within the limits. */
@@ -72,6 +73,24 @@ public final class FileListing {
 
   private static String relativeName(Path directory, Path file) {
     return directory.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
+  }
+
+  /** Lists what is not hidden at the top of a directory; nothing for a file. */
+  public static List<Path> entries(Path directory) {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.filter(entry -> !hidden(entry)).sorted().toList();
+    } catch (IOException e) {
+      throw DataErrors.unreadable(directory, e);
+    }
+  }
+
+  /** Names a site after its folder, or after its file without the ending. */
+  public static String siteName(Path part) {
+    String name = String.valueOf(part.toAbsolutePath().normalize().getFileName());
+    return Files.isDirectory(part) ? name : name.replaceFirst("(?i)\\.[^.]*(\\.gz)?$", "");
   }
 
   public static boolean hidden(Path path) {

@@ -1,4 +1,4 @@
-package io.tributary.client.scoring;
+package io.tributary.training.scoring;
 
 /** Hears how far the work is, on any thread. */
 @FunctionalInterface

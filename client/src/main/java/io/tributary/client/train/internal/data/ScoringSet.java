@@ -1,19 +1,17 @@
-package io.tributary.client.scoring;
+package io.tributary.client.train.internal.data;
 
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.model.VisionRules;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TextScorer;
 import io.tributary.training.TrainingEngine;
-import io.tributary.training.chat.ChatExamples;
 import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
+import io.tributary.training.scoring.ScoringProgress;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.util.ArrayList;
@@ -30,6 +28,14 @@ public sealed interface ScoringSet {
 
   ScoredRecords score(TrainingEngine engine, float[] weights, ScoringProgress progress);
 
+  /** Returns the sums that a site would report of these records. */
+  Evaluation evaluate(TrainingEngine engine, float[] weights, ScoringProgress progress);
+
+  /** Returns these records as a training set, without a validation set. */
+  Split toTrainOn();
+
+  List<int[]> records();
+
   /** Each of these rows or texts as a record. */
   static List<int[]> singly(IntStream indices) {
     return indices.mapToObj(index -> new int[] {index}).toList();
@@ -39,7 +45,7 @@ public sealed interface ScoringSet {
     return records.stream().flatMapToInt(IntStream::of).toArray();
   }
 
-  /** Rows of a table, or images. */
+  /** Rows of numbers or of pixels. */
   record OfRows(TableConfig model, ScaledRows rows, List<int[]> records) implements ScoringSet {
     public static OfRows all(TableConfig model, ScaledRows rows) {
       return new OfRows(model, rows, singly(IntStream.range(0, rows.count())));
@@ -53,9 +59,21 @@ public sealed interface ScoringSet {
     }
 
     /** The rows of all records, in their order. */
-    ScaledRows chosen() {
+    private ScaledRows chosen() {
       int[] chosen = flat(records);
       return new ScaledRows(chosen.length, (row, into) -> rows.source().read(chosen[row], into));
+    }
+
+    @Override
+    public Split toTrainOn() {
+      return new Split.OfRows(model, chosen(), new ScaledRows(0, rows.source()));
+    }
+
+    @Override
+    public Evaluation evaluate(TrainingEngine engine, float[] weights, ScoringProgress progress) {
+      try (TableEngine own = TableEngine.of(engine, model, weights)) {
+        return own.evaluate(chosen(), done -> {});
+      }
     }
 
     @Override
@@ -76,17 +94,23 @@ public sealed interface ScoringSet {
   }
 
   /**
-   * Texts, conversations, or the images of a pretrained model.
+   * Sequences of tokens or of patches.
    *
+   * @param kind what the data set calls its records
    * @param running whether it is running text, whose passages stand in for records
    */
-  record OfTexts(TextModelConfig model, RecordExamples texts, List<int[]> records, boolean running)
+  record OfSequences(
+      TextModelConfig model,
+      RecordExamples byRecord,
+      List<int[]> records,
+      String kind,
+      boolean running)
       implements ScoringSet {
     /** Enough to resample, and so few that neighbouring windows stay together. */
     private static final int PASSAGES = 50;
 
     /** A job's validation examples. The windows of a tagged text stay one record. */
-    static OfTexts of(TextModelConfig model, Examples examples, boolean running) {
+    static OfSequences of(TextModelConfig model, Examples examples, String kind, boolean running) {
       TokenBatch one = TokenBatch.of(model, 1);
       IntStream.Builder firsts = IntStream.builder();
       for (int i = 0; i < examples.count(); i++) {
@@ -97,7 +121,7 @@ public sealed interface ScoringSet {
         }
       }
       int[] bounds = firsts.add(examples.count()).build().toArray();
-      RecordExamples texts =
+      RecordExamples byRecord =
           new RecordExamples() {
             @Override
             public boolean isUsable(int index) {
@@ -118,18 +142,13 @@ public sealed interface ScoringSet {
               }
             }
           };
-      return new OfTexts(model, texts, singly(IntStream.range(0, bounds.length - 1)), running);
+      return new OfSequences(
+          model, byRecord, singly(IntStream.range(0, bounds.length - 1)), kind, running);
     }
 
     @Override
     public String unit() {
-      return running
-          ? "passages"
-          : flat(records).length > records.size()
-              ? "persons"
-              : texts instanceof ChatExamples
-                  ? "conversations"
-                  : VisionRules.of(model).isPresent() ? "images" : "texts";
+      return running ? "passages" : flat(records).length > records.size() ? "persons" : kind;
     }
 
     @Override
@@ -144,20 +163,20 @@ public sealed interface ScoringSet {
                       record ->
                           IntStream.of(record)
                               .boxed()
-                              .flatMap(text -> scorer.score(texts, text, counter).stream())
+                              .flatMap(text -> scorer.score(byRecord, text, counter).stream())
                               .toList())
                   .toList());
       return running ? scored.inPassages(PASSAGES) : scored;
     }
 
-    /** These records as a training set. */
-    public ExampleSource toTrainOn() {
-      return new TrainingSet.Chosen(model, texts, flat(records));
+    @Override
+    public Split.OfSequences toTrainOn() {
+      return new Split.OfSequences(new Split.Chosen(model, byRecord, flat(records)));
     }
 
-    /** The sums that a site would report of these records. */
+    @Override
     public Evaluation evaluate(TrainingEngine engine, float[] weights, ScoringProgress progress) {
-      return engine.use(model).scorer(weights).evaluate(texts, flat(records), counter(progress));
+      return engine.use(model).scorer(weights).evaluate(byRecord, flat(records), counter(progress));
     }
 
     private Runnable counter(ScoringProgress progress) {
@@ -165,7 +184,7 @@ public sealed interface ScoringSet {
       AtomicLong done = new AtomicLong();
       TokenBatch one = TokenBatch.of(model, 1);
       for (int text : flat(records)) {
-        texts.fill(text, true, new SplittableRandom(0), one, total::incrementAndGet);
+        byRecord.fill(text, true, new SplittableRandom(0), one, total::incrementAndGet);
       }
       return () -> progress.at("scoring example", done.incrementAndGet(), total.get());
     }

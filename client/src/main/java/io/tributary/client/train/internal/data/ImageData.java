@@ -1,17 +1,24 @@
-package io.tributary.client.targets;
+package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Markup;
+import io.tributary.client.data.Records;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.images.Preprocessing;
 import io.tributary.client.data.images.RandomChanges;
 import io.tributary.client.data.internal.images.ImageGroups;
+import io.tributary.client.targets.Misfits;
+import io.tributary.client.targets.Target;
+import io.tributary.client.targets.TargetReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Augmentation;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.usage.Require;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
@@ -25,14 +32,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** A site's images with their targets, as a pretrained model of images trains on them. */
-public final class TargetImages implements RecordExamples {
-  private final JobSpec job;
+final class ImageData extends SequenceData implements RecordExamples {
+
   private final HeadRules head;
   private final VisionRules vision;
   private final SiteImages images;
@@ -41,11 +50,11 @@ public final class TargetImages implements RecordExamples {
   private final Set<String> absent;
 
   /** Reads the labels. It decodes no image, and refuses for none. */
-  public TargetImages(JobSpec job, SiteImages images) {
-    this.job = job;
+  ImageData(JobSpec job, SiteData data) {
+    super(job, data);
     this.head = job.model().head();
     this.vision = job.model().base().vision();
-    this.images = images;
+    this.images = data.images().orElseThrow();
     this.targets = new Target[images.count()];
     TargetReader reader = TargetReader.of(job);
     this.absent = new LinkedHashSet<>(reader.names());
@@ -62,13 +71,74 @@ public final class TargetImages implements RecordExamples {
     }
   }
 
-  /** The images whose labels do not fit the job. */
+  @Override
+  public String unit() {
+    return "images";
+  }
+
+  @Override
+  public int count() {
+    return images.count();
+  }
+
+  @Override
+  public String label(int record) {
+    return images.label(record);
+  }
+
+  @Override
+  public SiteData select(int[] records) {
+    return SiteData.ofImages(images.select(records));
+  }
+
+  @Override
+  public List<int[]> groups() {
+    return ImageGroups.of(images, IntStream.range(0, count()));
+  }
+
+  @Override
+  public LongStream identities() {
+    return IntStream.range(0, count()).mapToLong(images::identity);
+  }
+
+  @Override
+  RecordExamples byRecord() {
+    return this;
+  }
+
+  @Override
+  Records privateRecords() {
+    return images.records();
+  }
+
+  /** The images of one patient are one record, because their errors are not independent. */
+  @Override
+  List<int[]> testRecords(String name, Consumer<String> warnings) {
+    Require.that(
+        labelled().findAny().isPresent(),
+        name
+            + " has no image with a label: put them into a folder for each class, or name a table that lists them");
+    remarks().forEach(warnings);
+    return images.records().arePersons()
+        ? ImageGroups.of(images, labelled())
+        : ScoringSet.singly(labelled());
+  }
+
+  @Override
   public Misfits misfits() {
     return misfits;
   }
 
-  /** What the site's owner should know. */
-  public List<String> warnings() {
+  @Override
+  public List<DataProblem> findings() {
+    return withWarnings(
+        misfits.explanation().stream()
+            .map(why -> new DataProblem(DataProblem.Severity.REFUSED, null, null, why))
+            .toList(),
+        remarks());
+  }
+
+  private List<String> remarks() {
     List<String> warnings = new ArrayList<>();
     long unlabelled = Stream.of(targets).filter(Target.Missing.class::isInstance).count();
     if (unlabelled > 0) {
@@ -79,9 +149,7 @@ public final class TargetImages implements RecordExamples {
       warnings.add(
           "classes of the job that no image here has: " + OneLine.of(String.join(", ", absent)));
     }
-    long copies =
-        images.count()
-            - IntStream.range(0, images.count()).mapToLong(images::identity).distinct().count();
+    long copies = count() - identities().distinct().count();
     if (copies > 0) {
       warnings.add(
           "images that are exact copies of others: "
@@ -97,7 +165,7 @@ public final class TargetImages implements RecordExamples {
   }
 
   /** The indices of the images that have a target. */
-  public IntStream usable() {
+  private IntStream labelled() {
     return IntStream.range(0, targets.length).filter(this::isUsable);
   }
 
@@ -143,9 +211,10 @@ public final class TargetImages implements RecordExamples {
    *
    * @throws IllegalArgumentException if they are too few
    */
-  public ExampleSource examples() {
-    BitSet held = ImageGroups.heldOut(images, usable(), job);
-    int[] training = usable().filter(image -> !held.get(image)).toArray();
+  @Override
+  ExampleSource examples() {
+    BitSet held = ImageGroups.heldOut(images, labelled(), job);
+    int[] training = labelled().filter(image -> !held.get(image)).toArray();
     int[] heldOut = held.stream().toArray();
     return new ExampleSource() {
       @Override
@@ -185,7 +254,7 @@ public final class TargetImages implements RecordExamples {
 
       @Override
       public void fill(int index, TokenBatch batch, int sequence) {
-        TargetImages.this.fill(indices[index], seeds.apply(indices[index]), batch, sequence);
+        ImageData.this.fill(indices[index], seeds.apply(indices[index]), batch, sequence);
       }
     };
   }

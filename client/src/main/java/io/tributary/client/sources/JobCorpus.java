@@ -1,0 +1,61 @@
+package io.tributary.client.sources;
+
+import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.TextCorpus;
+import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.TextDatasets;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Reads texts or images that are named by a path, with the labels that a job needs. */
+public final class JobCorpus {
+  private JobCorpus() {}
+
+  /**
+   * Reads all of a file or a directory as one test set.
+   *
+   * @param tokenizer the file of a model that reads neither bytes nor its base model's tokens
+   */
+  public static SiteData read(
+      JobSpec job, DataSource source, @Nullable Path tokenizer, Consumer<String> warnings) {
+    if (job.finetunesOnImages()) {
+      return SiteData.ofImages(
+          SiteImages.concat(new ImageCorpus(source, job.data()).read(null, warnings).values()));
+    }
+    TextCorpus corpus = new TextCorpus(source);
+    SortedMap<String, TextDataset> parts = texts(job, corpus, null);
+    if (job.model().base() != null
+        && job.model().head().pairs() == null
+        && !job.model().head().perToken()
+        && corpus.looksLikePairs()) {
+      warnings.accept(
+          "the two text columns of the test data are joined into one text, because the model's job has no data.pairs: true");
+    }
+    corpus
+        .warnings()
+        .forEach(warning -> warnings.accept(OneLine.of(warning.toString(), Integer.MAX_VALUE)));
+    return SiteData.of(TextDatasets.concat(parts.values()), tokenizer, DataLimits.standard());
+  }
+
+  /** Reads the texts of each part of a corpus, or of each value of a site column. */
+  public static SortedMap<String, TextDataset> texts(
+      JobSpec job, TextCorpus corpus, @Nullable String siteColumn) {
+    String label = job.data().label() == null ? null : job.data().label().name();
+    return job.model().textConfig().head().languageModel()
+        ? corpus.read(siteColumn)
+        : corpus.readLabelled(siteColumn, label, wholeLabels(job));
+  }
+
+  /** Returns what the whole label of a text must be one of; empty if it may be anything. */
+  public static List<String> wholeLabels(JobSpec job) {
+    return job.readsAnnotations() ? List.of() : job.data().classes();
+  }
+}

@@ -1,0 +1,46 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.targets.Misfits;
+import io.tributary.client.targets.TargetTexts;
+import io.tributary.common.job.JobSpec;
+import io.tributary.training.examples.ExampleSource;
+import java.util.List;
+
+/** Texts with entities, several labels or a number, and pairs of texts. */
+final class AnnotatedTextData extends TextData {
+  AnnotatedTextData(JobSpec job, SiteData data) {
+    super(job, data);
+  }
+
+  @Override
+  TargetTexts byRecord() {
+    return TargetTexts.of(job, data.texts());
+  }
+
+  @Override
+  ExampleSource examples() {
+    return byRecord().examples(job);
+  }
+
+  @Override
+  public Misfits misfits() {
+    return byRecord().misfits();
+  }
+
+  @Override
+  int truncated() {
+    return byRecord().truncated();
+  }
+
+  @Override
+  public Fit fit() {
+    return orRefuse(() -> new Fit(truncated(), 0, byRecord().absent(), misfits().labels()));
+  }
+
+  @Override
+  public List<DataProblem> findings() {
+    return withWarnings(super.findings(), byRecord().warnings());
+  }
+}

@@ -1,0 +1,71 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.client.chat.Conversations;
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.RecordExamples;
+import java.util.List;
+import java.util.Map;
+
+/** Conversations, of which a model learns the answers. */
+final class ConversationData extends TextData {
+  private final Conversations conversations;
+
+  ConversationData(JobSpec job, SiteData data) {
+    super(job, data);
+    this.conversations = Conversations.of(data).orElseThrow();
+  }
+
+  @Override
+  public String unit() {
+    return "conversations";
+  }
+
+  @Override
+  void requireSetUp() {
+    try {
+      RecordExamples unusedUnlessRefused = byRecord();
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  RecordExamples byRecord() {
+    return conversations.records(job);
+  }
+
+  @Override
+  ExampleSource examples() {
+    return conversations.split(job);
+  }
+
+  @Override
+  int truncated() {
+    return conversations.report(job).cut();
+  }
+
+  @Override
+  List<String> cuts() {
+    return conversations.report(job).warnings();
+  }
+
+  @Override
+  public Fit fit() {
+    return new Fit(truncated(), 0, List.of(), Map.of());
+  }
+
+  @Override
+  public List<DataProblem> warnings() {
+    return withWarnings(super.warnings(), cuts());
+  }
+
+  @Override
+  public List<DataProblem> findings() {
+    return List.of();
+  }
+}

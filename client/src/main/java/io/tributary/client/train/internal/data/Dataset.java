@@ -1,0 +1,152 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.targets.Misfits;
+import io.tributary.client.train.PrivateData;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.training.TrainingEngine;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A site's rows, texts, conversations or images, as one job reads them. Records are numbered from
+ * 0. An instance is cheap to make, and is used by one thread.
+ *
+ * <p>A {@link TaskRefusedException} travels to the coordinator, so it names neither a file nor a
+ * label of the site. Warnings and findings are for the site's own eyes.
+ */
+public abstract class Dataset {
+  /**
+   * How well texts suit a job.
+   *
+   * @param truncated texts that are longer than the model's context
+   * @param copiesAcrossSplit validation texts of which a copy is trained on
+   * @param unknownLabels labels that the job cannot read, with the number of texts of each
+   */
+  public record Fit(
+      int truncated,
+      int copiesAcrossSplit,
+      List<String> absentClasses,
+      Map<String, Integer> unknownLabels) {
+    public static final Fit NO_FINDINGS = new Fit(0, 0, List.of(), Map.of());
+  }
+
+  final JobSpec job;
+  final SiteData data;
+
+  Dataset(JobSpec job, SiteData data) {
+    this.job = job;
+    this.data = data;
+  }
+
+  /** Names a record in the plural, such as "rows". */
+  public abstract String unit();
+
+  public abstract int count();
+
+  /** Returns a record's label as text, or null if it has none. */
+  public abstract @Nullable String label(int record);
+
+  /** Returns the data of a site that has only these records, which ascend. */
+  public abstract SiteData select(int[] records);
+
+  /** Returns the records that a partition keeps together, ordered by the first of each group. */
+  public List<int[]> groups() {
+    return ScoringSet.singly(IntStream.range(0, count()));
+  }
+
+  /**
+   * Sorts records into the classes by which a partition deals. Those of a number are its tenths.
+   */
+  public List<LabelClass> classes(IntStream records, Consumer<String> warnings) {
+    IntFunction<String> label = record -> Objects.toString(label(record), "");
+    return job.objective() == Objective.REGRESSION
+        ? LabelClass.ofTenths(records, label)
+        : LabelClass.ofLabels(records, label);
+  }
+
+  /** Returns hashes of the records, which are equal for equal records of two data sets. */
+  public abstract LongStream identities();
+
+  /** Returns a hash of each record's person, in the manner of {@link SiteData#persons}. */
+  public LongStream persons() {
+    return data.persons();
+  }
+
+  /** Whether unrelated records are often equal, as rows of a few coarse columns are. */
+  public boolean repeatsByChance() {
+    return false;
+  }
+
+  /** Splits the data for a job without DP-SGD, or refuses the job. */
+  public abstract Split split();
+
+  /** Returns the validation set of {@link #split} record by record. */
+  public abstract ScoringSet validationSet();
+
+  /** Returns the data for DP-SGD. This must never refuse because of what a record holds. */
+  public abstract PrivateData privateData(TrainingEngine engine);
+
+  /** Returns the usable records of one side of a private job's split. */
+  public abstract ScoringSet usable(int[][] side);
+
+  /**
+   * Returns all usable records as a test set, which messages call by this name.
+   *
+   * @throws UserErrorException if a label does not fit the job, or no record is usable
+   */
+  public abstract ScoringSet testSet(String name, Consumer<String> warnings);
+
+  /** Returns what a coordinator may hear about the columns; empty if the data has none. */
+  public Optional<SiteCheck> checkColumns() {
+    return Optional.empty();
+  }
+
+  /** Returns how many tokens of a text the model reads; 0 if the records are no texts. */
+  public int contextLength() {
+    return 0;
+  }
+
+  /** Returns the records whose annotations a pretrained model cannot learn. */
+  public Misfits misfits() {
+    return new Misfits(unit());
+  }
+
+  /** Measures texts against the job, or refuses a job that cannot read them. */
+  public Fit fit() {
+    return Fit.NO_FINDINGS;
+  }
+
+  /** Lists the warnings that hold with and without DP-SGD. */
+  public List<DataProblem> warnings() {
+    return List.of();
+  }
+
+  /** Lists the further problems of a job without DP-SGD. */
+  public abstract List<DataProblem> findings();
+
+  static List<int[]> filter(int[][] records, IntPredicate usable) {
+    List<int[]> kept =
+        Stream.of(records)
+            .map(record -> IntStream.of(record).filter(usable).toArray())
+            .filter(record -> record.length > 0)
+            .toList();
+    if (kept.isEmpty()) {
+      throw new TaskRefusedException("its training set or its validation set has no usable record");
+    }
+    return kept;
+  }
+}

@@ -1,0 +1,140 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.client.data.Markup;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.TextCopies;
+import io.tributary.client.data.TextLengths;
+import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.DataRules;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.usage.Require;
+import io.tributary.training.examples.InfillingExamples;
+import io.tributary.training.examples.LabelledExamples;
+import io.tributary.training.examples.LabelledTexts;
+import io.tributary.training.examples.MaskedExamples;
+import io.tributary.training.examples.NextTokenExamples;
+import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.SplitExamples;
+import io.tributary.training.examples.TextTokens;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Texts for a language model, or with one class each. */
+final class PlainTextData extends TextData {
+  private static final Logger LOG = LoggerFactory.getLogger(PlainTextData.class);
+  private static final int NAMED_LABELS = 20;
+
+  PlainTextData(JobSpec job, SiteData data) {
+    super(job, data);
+  }
+
+  private TokenizedTexts tokenized() {
+    return Require.stated(
+        data.readBy(model).orElse(null),
+        "the model needs the tokenizer.json that it was trained with, %s: put that file into its directory"
+            .formatted(model.tokenizer()));
+  }
+
+  @Override
+  boolean isRunningText() {
+    return model.head().languageModel();
+  }
+
+  @Override
+  RecordExamples byRecord() {
+    return tokenized().single(job);
+  }
+
+  @Override
+  SplitExamples examples() {
+    TokenizedTexts texts = tokenized();
+    TextTokens tokens = texts.tokens();
+    if (isRunningText() && tokens.length() < 2) {
+      throw new TaskRefusedException("this site's text is too short to predict anything in it");
+    }
+    DataRules rules = job.data();
+    int length = model.contextLength();
+    double heldOut = rules.heldOutShare();
+    long seed = job.seed();
+    return switch (job.objective()) {
+      case LANGUAGE_MODEL -> new NextTokenExamples(tokens, length, heldOut, seed);
+      case MASKED_LANGUAGE_MODEL ->
+          new MaskedExamples(tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
+      case INFILLING ->
+          new InfillingExamples(tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
+      case CLASSIFICATION -> labelled(texts);
+      case CUSTOM, REGRESSION, STATISTICS, ANALYSIS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
+          throw new IllegalStateException("no objective of plain texts: " + job.objective());
+    };
+  }
+
+  private SplitExamples labelled(TokenizedTexts texts) {
+    List<String> classes = job.data().classes();
+    Map<String, Integer> others = texts.labelsBeside(classes);
+    if (!others.isEmpty()) {
+      LOG.warn(
+          "labels of the data that are no class of job {}, with their texts: {}{}",
+          job.name(),
+          OneLine.of(others.entrySet().stream().limit(NAMED_LABELS).toList().toString()),
+          others.size() > NAMED_LABELS ? " and others" : "");
+      throw new TaskRefusedException(
+          ("%s labels of this site's data are not among the job's data.classes %s: correct those, or the site must"
+                  + " map them by data.labels in its file, or take their texts away (its log names"
+                  + " them)")
+              .formatted(others.size(), classes));
+    }
+    if (texts.textsWithoutLabel() > 0) {
+      throw new TaskRefusedException(
+          ("%s texts of this site have no label: for classification each must have one of %s, from"
+                  + " the folder that it lies in or the column that data.label names")
+              .formatted(texts.textsWithoutLabel(), classes));
+    }
+    if (texts.textsByLabel().values().stream().mapToInt(count -> count).sum() < texts.count()) {
+      throw new TaskRefusedException("this site's data has " + Markup.NO_CLASSES);
+    }
+    LabelledTexts labelled = texts.labelled(classes);
+    // Texts of one class only are welcome: skewed labels are what federations have.
+    return new LabelledExamples(
+        labelled, texts.marks(), model.contextLength(), job.data().heldOutShare(), job.seed());
+  }
+
+  @Override
+  int truncated() {
+    TokenizedTexts texts = tokenized();
+    int around = texts.marks().prefix().length + texts.marks().suffix().length;
+    return isRunningText() ? 0 : TextLengths.longerThan(texts, contextLength() - around);
+  }
+
+  @Override
+  public Fit fit() {
+    TokenizedTexts texts = orRefuse(this::tokenized);
+    if (isRunningText()) {
+      return new Fit(0, copiesAcrossSplit(), List.of(), Map.of());
+    }
+    List<String> classes = job.data().classes();
+    Vocabulary known = Vocabulary.ofValues(classes);
+    Set<Integer> here =
+        texts.textsByLabel().keySet().stream().map(known::indexOf).collect(Collectors.toSet());
+    Map<String, Integer> unknown = texts.labelsBeside(classes);
+    return new Fit(
+        truncated(),
+        unknown.isEmpty() ? copiesAcrossSplit() : 0,
+        classes.stream().filter(name -> !here.contains(known.indexOf(name))).toList(),
+        unknown);
+  }
+
+  private int copiesAcrossSplit() {
+    try {
+      return new TextCopies(tokenized()).acrossSplit(orRefuse(this::examples)::heldOutWithin);
+    } catch (TaskRefusedException thereIsNoSplit) {
+      return 0;
+    }
+  }
+}

@@ -1,0 +1,205 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.TableReading;
+import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.train.PrivateData;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.usage.Require;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The rows of a table. */
+public class RowData extends Dataset {
+  private static final Logger LOG = LoggerFactory.getLogger(RowData.class);
+
+  private final boolean oneClass;
+
+  RowData(JobSpec job, SiteData data, boolean oneClass) {
+    super(job, data);
+    this.oneClass = oneClass;
+  }
+
+  final TableConfig model() {
+    return (TableConfig) job.modelConfig();
+  }
+
+  private Table table() {
+    return data.table().orElseThrow();
+  }
+
+  @Override
+  public String unit() {
+    return "rows";
+  }
+
+  @Override
+  public int count() {
+    return (int) data.rows().count();
+  }
+
+  @Override
+  public String label(int record) {
+    String column = table().source().column(job.data().label().name(), true).name();
+    return table().texts(table().column(column, "data.label.name")).apply(data.row(record));
+  }
+
+  @Override
+  public SiteData select(int[] records) {
+    return new SiteData(table(), IntStream.of(records).map(data::row).toArray());
+  }
+
+  /** Rows that the job cannot use are in no class. */
+  @Override
+  public List<LabelClass> classes(IntStream records, Consumer<String> warnings) {
+    TableReading reading = read(data, model());
+    warn(job.protectsRecords() ? reading : reading.understood(), warnings);
+    float[] values = new float[model().features().size() + 1];
+    return LabelClass.ofColumn(
+        records.filter(record -> Arrays.binarySearch(reading.usable(), data.row(record)) >= 0),
+        record -> {
+          reading.read(data.row(record), values);
+          return values[values.length - 1];
+        },
+        job.data().classNames() == null,
+        this::label);
+  }
+
+  private static TableReading read(SiteData data, TableConfig model) {
+    return new TableReading(data.table().orElseThrow(), data.rows(), model);
+  }
+
+  private static void warn(TableReading reading, Consumer<String> warnings) {
+    reading
+        .problems()
+        .forEach(problem -> warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE)));
+  }
+
+  /** Hashes the features and the label of each usable row. */
+  @Override
+  public LongStream identities() {
+    TableReading reading = read(data, model());
+    int[] usable = reading.missingColumns().isEmpty() ? reading.usable() : new int[0];
+    ScaledRows.Source source = contents(reading, usable);
+    float[] values = new float[model().inputs() + 1];
+    long[] hashes = new long[usable.length];
+    for (int row = 0; row < hashes.length; row++) {
+      source.read(row, values);
+      for (float value : values) {
+        hashes[row] =
+            Long.rotateLeft((hashes[row] + Float.floatToIntBits(value)) * 0x9E3779B97F4A7C15L, 31);
+      }
+    }
+    return LongStream.of(hashes);
+  }
+
+  /** Reads rows without any scaling that depends on the site. */
+  ScaledRows.Source contents(TableReading reading, int[] rows) {
+    return (row, into) -> reading.read(rows[row], into);
+  }
+
+  @Override
+  public boolean repeatsByChance() {
+    return true;
+  }
+
+  /** What is wrong with the rows goes to the site's log, once. */
+  private TableExamples examples() {
+    return data.examples(
+        job,
+        oneClass,
+        problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
+  }
+
+  @Override
+  public Optional<SiteCheck> checkColumns() {
+    return Optional.of(examples().check());
+  }
+
+  @Override
+  public Split.OfRows split() {
+    TableExamples examples = examples();
+    String refusal = examples.check().refusal();
+    if (refusal != null) {
+      throw new TaskRefusedException(refusal);
+    }
+    return new Split.OfRows(
+        examples.config(),
+        data.noisy(examples.training(), job),
+        data.noisy(examples.heldOut(), job));
+  }
+
+  @Override
+  public ScoringSet validationSet() {
+    return ScoringSet.OfRows.all(model(), split().heldOut());
+  }
+
+  @Override
+  public PrivateData privateData(TrainingEngine engine) {
+    SiteData.TableRecords read;
+    try {
+      read = data.tableRecords(model());
+    } catch (UserErrorException e) {
+      LOG.warn(
+          "job={} a private job reads the table anew, and cannot use the old: {}",
+          job.name(),
+          e.getMessage());
+      throw new TaskRefusedException("this site's table cannot be read now: its log says why", e);
+    }
+    return new PrivateData(
+        read.records(),
+        read.reading().missingColumns(),
+        () -> DataProblems.ofUnusable(unit(), read.rows().count(), data.usable(read)),
+        (weights, work) -> {
+          try (TableEngine own = TableEngine.of(engine, model(), weights)) {
+            work.accept(own.byRecord(data.noisy(read.rows(), job), job.local().classWeights()));
+          }
+        });
+  }
+
+  @Override
+  public ScoringSet usable(int[][] side) {
+    SiteData.TableRecords read = data.tableRecords(model());
+    return new ScoringSet.OfRows(
+        model(), data.noisy(read.rows(), job), filter(side, data.usable(read)));
+  }
+
+  @Override
+  public ScoringSet testSet(String name, Consumer<String> warnings) {
+    return testSet(data, model(), name, warnings);
+  }
+
+  /** Makes the test set of a model whose job is not known. */
+  public static ScoringSet testSet(
+      SiteData data, TableConfig model, String name, Consumer<String> warnings) {
+    TableReading reading = read(data, model).understood();
+    warn(reading, warnings);
+    int[] usable = reading.usable();
+    Require.that(usable.length > 0, name + " has no row without a missing value");
+    TableConfig scaled = TableExamples.scaledHere(model, reading, usable);
+    return ScoringSet.OfRows.all(
+        model, reading.scaled(usable, scaled.features()).assembled(model.inputs() + 1));
+  }
+
+  @Override
+  public List<DataProblem> findings() {
+    return data.examples(job, oneClass, returnedBelow -> {}).reading().problems();
+  }
+}

@@ -1,0 +1,228 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.TrainingTask;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.random.CounterRandom;
+import io.tributary.training.Evaluation;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.TrainingProgress;
+import io.tributary.training.TrainingResult;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.Examples;
+import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.UnitedExamples;
+import io.tributary.training.table.ScaledRows;
+import io.tributary.training.table.TableEngine;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** A training set and a validation set, in the form that one of the two engines reads. */
+public sealed interface Split {
+  int trainingCount();
+
+  /** Counts the examples, steps and predictions of a task, or refuses if there are too few. */
+  LocalPlan plan(JobSpec job);
+
+  /** Trains one round without DP-SGD, with these settings in place of the job's. */
+  TrainingResult train(
+      TrainingEngine engine,
+      TrainingTask task,
+      LocalTraining local,
+      TrainingProgress progress,
+      Runnable checkNotCancelled);
+
+  /** Evaluates weights on the validation set. */
+  Evaluation evaluate(
+      TrainingEngine engine,
+      JobSpec job,
+      float[] weights,
+      BiConsumer<Long, Long> progress,
+      Runnable checkNotCancelled);
+
+  /** Appends another site's split for the same job. */
+  Split plus(Split other);
+
+  /** Pools sites by halves, so that a record among thousands of sites is found in few calls. */
+  static Split pooled(List<Split> sites) {
+    int half = sites.size() / 2;
+    return half == 0
+        ? sites.get(0)
+        : pooled(sites.subList(0, half)).plus(pooled(sites.subList(half, sites.size())));
+  }
+
+  private static LocalPlan planOf(JobSpec job, int count, long predicted) {
+    if (count < 1 || predicted < 1) {
+      throw new TaskRefusedException(
+          "this site's text is too short to train on one part and evaluate on another");
+    }
+    try {
+      int steps = TrainingEngine.stepCount(count, TunedDefaults.atSite(job, count));
+      return new LocalPlan(count, steps, predicted);
+    } catch (IllegalArgumentException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    } catch (ArithmeticException e) {
+      throw new TaskRefusedException("a task would take more than 2147483647 steps here", e);
+    }
+  }
+
+  /**
+   * Rows of numbers or of pixels.
+   *
+   * @param scaled the job's model with the scaling of the first site
+   */
+  record OfRows(TableConfig scaled, ScaledRows training, ScaledRows heldOut) implements Split {
+    @Override
+    public int trainingCount() {
+      return training.count();
+    }
+
+    /** A job may evaluate on all rows of a table, or on none. */
+    @Override
+    public LocalPlan plan(JobSpec job) {
+      return planOf(
+          job, Math.max(1, training.count()), job.data().heldOutShare() == 0 ? 1 : heldOut.count());
+    }
+
+    /** Returns the training rows. Those that a task reads twice or more are converted once. */
+    public ScaledRows trainingFor(LocalTraining local) {
+      long read = (long) TrainingEngine.stepCount(training.count(), local) * local.batchSize();
+      return read >= 2L * training.count() ? training.assembled(scaled.inputs() + 1) : training;
+    }
+
+    @Override
+    public TrainingResult train(
+        TrainingEngine engine,
+        TrainingTask task,
+        LocalTraining local,
+        TrainingProgress progress,
+        Runnable checkNotCancelled) {
+      try (TableEngine own =
+          TableEngine.of(engine, (TableConfig) task.job().modelConfig(), task.weights())) {
+        return own.correctedBy(task.correction())
+            .train(trainingFor(local), local, task.learningRate(), task.batchSeed(), progress);
+      }
+    }
+
+    @Override
+    public Evaluation evaluate(
+        TrainingEngine engine,
+        JobSpec job,
+        float[] weights,
+        BiConsumer<Long, Long> progress,
+        Runnable checkNotCancelled) {
+      try (TableEngine own = TableEngine.of(engine, (TableConfig) job.modelConfig(), weights)) {
+        return own.evaluate(heldOut, done -> progress.accept(done, (long) heldOut.count()));
+      }
+    }
+
+    @Override
+    public Split plus(Split other) {
+      OfRows rows = (OfRows) other;
+      return new OfRows(scaled, training.plus(rows.training), heldOut.plus(rows.heldOut));
+    }
+  }
+
+  /** Sequences of tokens or of patches. */
+  record OfSequences(ExampleSource examples) implements Split {
+    @Override
+    public int trainingCount() {
+      return examples.trainingCount();
+    }
+
+    @Override
+    public LocalPlan plan(JobSpec job) {
+      return planOf(job, trainingCount(), examples.heldOutTargets());
+    }
+
+    @Override
+    public TrainingResult train(
+        TrainingEngine engine,
+        TrainingTask task,
+        LocalTraining local,
+        TrainingProgress progress,
+        Runnable checkNotCancelled) {
+      return engine
+          .use(task.job())
+          .train(
+              task.weights(),
+              examples,
+              local,
+              task.learningRate(),
+              task.correction(),
+              task.batchSeed(),
+              progress,
+              checkNotCancelled);
+    }
+
+    @Override
+    public Evaluation evaluate(
+        TrainingEngine engine,
+        JobSpec job,
+        float[] weights,
+        BiConsumer<Long, Long> progress,
+        Runnable checkNotCancelled) {
+      long total = examples.heldOutTargets();
+      return engine
+          .use(job)
+          .evaluate(weights, examples, done -> progress.accept(done, total), checkNotCancelled);
+    }
+
+    @Override
+    public Split plus(Split other) {
+      return new OfSequences(new UnitedExamples(List.of(examples, ((OfSequences) other).examples)));
+    }
+  }
+
+  /** A private job's training texts. As in DP-SGD, each gives one window at a random place. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Chosen(TextModelConfig model, RecordExamples texts, int[] chosen)
+      implements ExampleSource {
+    @Override
+    public int contextLength() {
+      return model.contextLength();
+    }
+
+    @Override
+    public int trainingCount() {
+      return chosen.length;
+    }
+
+    @Override
+    public Examples training(long seed, int epoch) {
+      return new Examples() {
+        @Override
+        public int count() {
+          return chosen.length;
+        }
+
+        @Override
+        public void fill(int index, TokenBatch batch, int sequence) {
+          TokenBatch one = TokenBatch.of(model, 1);
+          texts.fill(
+              chosen[index],
+              false,
+              new CounterRandom(CounterRandom.deriveSeed(seed, epoch), index),
+              one,
+              () -> batch.setSequence(sequence, one));
+        }
+      };
+    }
+
+    @Override
+    public Examples heldOut() {
+      return new Chosen(model, texts, new int[0]).training(0, 0);
+    }
+
+    @Override
+    public long heldOutTargets() {
+      return 0;
+    }
+  }
+}

@@ -1,0 +1,99 @@
+package io.tributary.simulation.virtual;
+
+import io.tributary.client.data.SiteData;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.LabelClass;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Data that is dealt record by record, in the same way for every kind. An implementation says how
+ * its records lie in files, and which partitions it refuses.
+ */
+@NullMarked
+public interface SimulatedRecords extends SimulatedData {
+  /** Returns the records of all sites together. */
+  SiteData all();
+
+  /** Returns the records of each file, folder or value of a site column, for {@code by-file}. */
+  SortedMap<String, List<Integer>> naturalSites(JobSpec job);
+
+  /** Refuses a partition that cannot deal so many classes and groups of records. */
+  default void requireDealable(Partition partition, int sites, int classes, int groups) {}
+
+  /** Sorts some of all records into the classes of a partition. */
+  default List<LabelClass> classes(JobSpec job, Dataset all, IntStream records) {
+    return all.classes(records, warning -> {});
+  }
+
+  @Override
+  default SortedMap<SiteName, Site> deal(JobSpec job, Partition partition, int sites, int threads) {
+    Dataset all = Datasets.of(job, all());
+    SortedMap<SiteName, Site> dealt = new TreeMap<>();
+    shares(job, all, partition, sites)
+        .forEach((name, own) -> dealt.put(name, Site.keeping(own.length, all.select(own))));
+    return dealt;
+  }
+
+  /** Returns each site's records, ascending. A group goes by the class of its first record. */
+  default SortedMap<SiteName, int[]> shares(
+      JobSpec job, Dataset all, Partition partition, int sites) {
+    SortedMap<SiteName, int[]> shares = new TreeMap<>();
+    if (partition instanceof Partition.ByFile) {
+      named(naturalSites(job), sites)
+          .forEach((name, own) -> shares.put(name, own.stream().mapToInt(i -> i).toArray()));
+      return shares;
+    }
+    List<int[]> groups = all.groups();
+    int[] firsts = groups.stream().mapToInt(group -> group[0]).toArray();
+    List<List<Integer>> classes =
+        classes(job, all, IntStream.of(firsts)).stream().map(LabelClass::records).toList();
+    requireDealable(partition, sites, classes.size(), groups.size());
+    for (List<Integer> own : partition.dealRecords(classes, sites, job.seed())) {
+      shares.put(
+          Partition.siteName(shares.size(), sites),
+          own.stream()
+              .flatMapToInt(first -> IntStream.of(groups.get(Arrays.binarySearch(firsts, first))))
+              .sorted()
+              .toArray());
+    }
+    return shares;
+  }
+
+  /** Makes a site of each part. */
+  default <T> SortedMap<SiteName, T> named(SortedMap<String, T> parts, int sites) {
+    Require.that(
+        sites == parts.size(),
+        "--sites is %d but the %s have %d sites: leave it out"
+            .formatted(sites, unit(), parts.size()));
+    Set<String> taken = new HashSet<>();
+    SortedMap<SiteName, T> named = new TreeMap<>();
+    parts.forEach((name, part) -> named.put(FileSites.unique(name, taken), part));
+    return named;
+  }
+
+  /** Numbers the records through all parts. */
+  static <T> SortedMap<String, List<Integer>> numbered(
+      SortedMap<String, T> parts, ToIntFunction<T> count) {
+    SortedMap<String, List<Integer>> numbered = new TreeMap<>();
+    int first = 0;
+    for (Map.Entry<String, T> part : parts.entrySet()) {
+      int end = first + count.applyAsInt(part.getValue());
+      numbered.put(part.getKey(), IntStream.range(first, end).boxed().toList());
+      first = end;
+    }
+    return numbered;
+  }
+}

@@ -1,0 +1,242 @@
+package io.tributary.simulation.virtual;
+
+import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.NumericSource;
+import io.tributary.client.data.NumericTable;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableColumns;
+import io.tributary.client.data.TextEncoding;
+import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.NetworkTrainer;
+import io.tributary.client.train.ProgramFile;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.LabelClass;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
+import io.tributary.training.network.NetworkKind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The rows of a table; the classes of {@code dirichlet} are the label's, or the tenths of a number.
+ *
+ * @param siteColumn whose values take the place of the files in {@code by-file}; or null
+ * @param network of a job with {@code model.external}, which reads all other columns; or null
+ */
+public record TableRows(Table table, String siteColumn, ProgramFile network, NetworkKind kind)
+    implements SimulatedRecords {
+
+  /** What was said of a table already: the runs of a sweep share one. */
+  private static final Map<Table, Set<String>> WARNED =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
+  @Override
+  public SiteData all() {
+    return new SiteData(table, null);
+  }
+
+  @Override
+  public SortedMap<String, List<Integer>> naturalSites(JobSpec job) {
+    if (job.analysis() == null) { // the table is checked whatever the partition is
+      var unused = classes(job, Datasets.of(job, all()), IntStream.empty());
+    }
+    return naturalSites(job.analysis() != null);
+  }
+
+  /** The rows of each value of the site column, or of each file. */
+  public SortedMap<String, List<Integer>> naturalSites() {
+    return naturalSites(false);
+  }
+
+  /**
+   * The same, perhaps without the rows that name no site: an analysis leaves out incomplete rows.
+   */
+  public SortedMap<String, List<Integer>> naturalSites(boolean dropsMissing) {
+    IntStream rows = IntStream.range(0, table.rows());
+    IntFunction<String> site =
+        row -> table.file(row).getFileName().toString().replaceFirst("(?i)\\.[^.]*(\\.gz)?$", "");
+    if (siteColumn != null) {
+      int column = table.column(siteColumn, "--site-column");
+      Table.Column values = table.columns().get(column);
+      if ((values.gaps() > 0 && (!dropsMissing || values.gaps() == table.rows()))
+          || !values.complete()) {
+        throw new UserErrorException(
+            UserErrorException.Kind.USAGE,
+            "--site-column %s has %s: name a column that says the site of every row"
+                .formatted(
+                    siteColumn,
+                    values.complete()
+                        ? values.gaps() + " missing values"
+                        : "thousands of different values"));
+      }
+      List<String> names = List.copyOf(values.values().keySet());
+      Map<String, String> usual = new HashMap<>();
+      Vocabulary known = Vocabulary.ofValues(names);
+      values.spellings().keySet().forEach(name -> usual.put(name, names.get(known.indexOf(name))));
+      IntFunction<String> spelled = table.texts(column);
+      site = row -> usual.get(spelled.apply(row));
+      rows = rows.filter(row -> usual.containsKey(spelled.apply(row)));
+    }
+    return LabelClass.grouped(rows, site);
+  }
+
+  @Override
+  public SortedMap<SiteName, Site> deal(JobSpec job, Partition partition, int sites, int threads) {
+    SortedMap<SiteName, Site> dealt = new TreeMap<>();
+    shares(job, partition, sites)
+        .forEach(
+            (name, rows) ->
+                dealt.put(name, site(job, rows, threads, partition.noise(dealt.size(), sites))));
+    return dealt;
+  }
+
+  /** Each site's rows, ascending. */
+  SortedMap<SiteName, int[]> shares(JobSpec job, Partition partition, int sites) {
+    return shares(job, Datasets.of(job, all()), partition, sites);
+  }
+
+  @Override
+  public List<LabelClass> classes(JobSpec job, Dataset all, IntStream rows) {
+    if (job.modelConfig() instanceof TableConfig) {
+      return all.classes(rows, this::warnOnce);
+    }
+    return job.analysis() != null
+        ? classesOfAnalysis(job, rows)
+        : classesOfExternalModel(job, rows);
+  }
+
+  private void warnOnce(String warning) {
+    if (WARNED.computeIfAbsent(table, any -> ConcurrentHashMap.newKeySet()).add(warning)) {
+      LoggerFactory.getLogger(Simulation.class).warn("{}", warning);
+    }
+  }
+
+  private List<LabelClass> classesOfAnalysis(JobSpec job, IntStream rows) {
+    IntFunction<String> label =
+        row -> table.texts(table.column(label(job), "data.label.name")).apply(row);
+    TableColumns read = new TableColumns(table, null, job.analysis());
+    if (read.check().refusal() != null) {
+      return LabelClass.ofColumn(rows, row -> 0f, false, label); // AnalysisPreview says why
+    }
+    int last = job.analysis().variables().size() - 1;
+    double[] values = read.values().get(last);
+    boolean numeric =
+        job.analysis().variables().get(last).values() == null && job.data().classNames() == null;
+    return LabelClass.ofColumn(rows, row -> (float) values[row], numeric, label);
+  }
+
+  private List<LabelClass> classesOfExternalModel(JobSpec job, IntStream rows) {
+    int column = table.column(label(job), "data.label.name");
+    IntFunction<String> words = table.texts(column);
+    if (network == null && table.columns().get(column).numbers().getCount() == 0) {
+      return LabelClass.ofLabels(rows, words);
+    }
+    Vocabulary names =
+        job.data().classes() == null ? null : Vocabulary.ofValues(job.data().classes());
+    return LabelClass.ofColumn(
+        rows,
+        row -> names == null ? table.number(row, column) : (float) names.indexOf(words.apply(row)),
+        job.data().classNames() == null,
+        words);
+  }
+
+  /** A stored run names the default encoding utf-8, and must still be recognised. */
+  private static DataSource asStored(DataSource source) {
+    return Kinds.with(
+        source.encoding() == TextEncoding.AUTO
+            ? Kinds.with(source, "encoding", TextEncoding.UTF_8)
+            : source,
+        "path",
+        ".");
+  }
+
+  /** The job's, or else the last column. */
+  private String label(JobSpec job) {
+    if (job.analysis() != null) {
+      List<AnalysisRules.Variable> variables = job.analysis().variables();
+      return table.source().column(variables.get(variables.size() - 1).name(), false).name();
+    }
+    return job.data().label() != null
+        ? job.data().label().name()
+        : table.names().stream()
+            .filter(name -> !name.equals(siteColumn))
+            .reduce(siteColumn, (earlier, later) -> later);
+  }
+
+  private NumericSource numbers(JobSpec job) {
+    List<String> features = new ArrayList<>(table.names());
+    features.remove(siteColumn);
+    if (features.size() < 2) {
+      throw new UserErrorException(
+          UserErrorException.Kind.USAGE,
+          table.source().path() + " needs columns of numbers and a label");
+    }
+    String label = label(job);
+    features.removeIf(label::equals);
+    return new NumericSource(table.source().path(), label, features.stream().distinct().toList());
+  }
+
+  private Site site(JobSpec job, int[] rows, int threads, double noise) {
+    if (noise > 0 && job.analysis() != null) {
+      throw UserErrorException.usage(
+          "--partition noise:S does not go with an analysis: take another partition");
+    }
+    if (noise > 0 && network != null) {
+      throw UserErrorException.usage(
+          "--partition noise:S does not go with --network: take a model of Tributary's, or another partition");
+    }
+    if (network == null) {
+      return Site.keeping(rows.length, new SiteData(table, rows, noise));
+    }
+    LocalTrainer trainer =
+        new NetworkTrainer(network, kind, NumericTable.of(table, rows, numbers(job)), threads);
+    return new Site(rows.length, engine -> trainer);
+  }
+
+  @Override
+  public String unit() {
+    return "rows";
+  }
+
+  @Override
+  public String digest() throws IOException {
+    StringBuilder all =
+        new StringBuilder(siteColumn + ConfigReader.toYaml(asStored(table.source())));
+    for (Path file : DataFiles.at(Path.of(table.source().path()))) {
+      try (InputStream in = Files.newInputStream(file)) {
+        all.append(file.getFileName()).append(Sha256.hex(in));
+      }
+    }
+    if (table.source().image() != null) {
+      all.append(
+          new ImageRecords(new TreeMap<>(Map.of("", all().images().orElseThrow()))).digest());
+    }
+    return Sha256.hex(all.toString().getBytes(StandardCharsets.UTF_8));
+  }
+}
