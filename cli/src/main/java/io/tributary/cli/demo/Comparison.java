@@ -3,17 +3,22 @@ package io.tributary.cli.demo;
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.scoring.Baseline;
+import io.tributary.client.scoring.SiteSplit;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.ModelTrainer;
-import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
-import io.tributary.common.tensor.Layout;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.round.HeldOutLoss;
 import io.tributary.simulation.FederationHome;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.scoring.ScoringProgress;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,9 +47,7 @@ final class Comparison implements AutoCloseable {
       SiteConfig config = SiteConfig.read(home.siteConfig(site));
       SiteData read = SiteData.read(config.data(), config.tokenizerPath());
       data.put(site, read);
-      if (read.holdsTable()) {
-        var unused = read.examples(job, true, inTheSitesLog -> {});
-      }
+      var unusedButInTheSitesLog = Datasets.of(job, read).findings();
     }
   }
 
@@ -58,12 +61,25 @@ final class Comparison implements AutoCloseable {
     return scores(site, List.of(data.get(site)), weights);
   }
 
+  /** The loss on all sites' held-out examples, each site counting as in the federation. */
+  double unionLoss(float[] weights) {
+    List<HeldOutLoss> losses =
+        data.keySet().stream()
+            .map(site -> evaluated(site, List.of(data.get(site)), weights))
+            .map(each -> new HeldOutLoss(each.lossTotal(), each.exampleCount()))
+            .toList();
+    return HeldOutLoss.together(losses, job).loss();
+  }
+
+  private LocalEvaluation evaluated(String shownAs, Collection<SiteData> sites, float[] weights) {
+    return new ModelTrainer(engine, sites.toArray(SiteData[]::new))
+        .evaluate(
+            new EvaluationTask(job, 0, weights),
+            shown.task("evaluating at " + shownAs + ": example"));
+  }
+
   private Scores scores(String shownAs, Collection<SiteData> sites, float[] weights) {
-    LocalEvaluation evaluation =
-        trainer(sites)
-            .evaluate(
-                new EvaluationTask(job, 0, weights),
-                shown.task("evaluating at " + shownAs + ": example"));
+    LocalEvaluation evaluation = evaluated(shownAs, sites, weights);
     return evaluation.answers().scores(job.data(), evaluation.exampleCount());
   }
 
@@ -72,31 +88,32 @@ final class Comparison implements AutoCloseable {
    * site to average with.
    */
   float[] alone(String site, float[] initial) {
-    return trained(job, site, site + " alone", List.of(data.get(site)), initial);
+    return trained(Baseline.alone(job, split(site), job.rounds()), site + " alone", initial);
+  }
+
+  /** The same for so many rounds, of which it keeps the best by the site's own held-out loss. */
+  float[] stoppedEarly(String site, float[] initial, int rounds) {
+    JobSpec keepingBest = Kinds.with(job, "keep", JobSpec.Keep.BEST);
+    return trained(Baseline.alone(keepingBest, split(site), rounds), site + " alone", initial);
   }
 
   /** Trains on all sites' data as if it was one's, with as many steps as all sites together. */
   float[] pooled(float[] initial) {
-    JobSpec longer =
-        job.withLocal(job.local().withSteps(Math.multiplyExact(job.local().steps(), data.size())));
-    return trained(longer, "pooled", "all in one place", data.values(), initial);
+    long examples = (long) job.local().steps() * job.local().batchSize() * data.size();
+    List<SiteSplit> all = data.keySet().stream().map(this::split).toList();
+    return trained(
+        Baseline.pooled(job, all, Collections.nCopies(job.rounds(), examples)),
+        "all in one place",
+        initial);
   }
 
-  private float[] trained(
-      JobSpec as, String site, String shownAs, Collection<SiteData> sites, float[] initial) {
-    ModelTrainer trainer = trainer(sites);
-    Layout layout = job.modelConfig().layout();
-    float[] weights = initial;
-    for (int round = 1; round <= job.rounds(); round++) {
-      TrainingTask task = new TrainingTask(as, round, new SiteName(site), weights);
-      String step = "%s, round %s of %s: step".formatted(shownAs, round, job.rounds());
-      weights = layout.plusTrainableDelta(weights, trainer.train(task, shown.task(step)).delta());
-    }
-    return weights;
+  private float[] trained(Baseline baseline, String shownAs, float[] initial) {
+    ScoringProgress progress = shown::at;
+    return baseline.train(engine, initial, progress.of(shownAs));
   }
 
-  private ModelTrainer trainer(Collection<SiteData> sites) {
-    return new ModelTrainer(engine, sites.toArray(SiteData[]::new));
+  private SiteSplit split(String site) {
+    return SiteSplit.bySeed(new SiteName(site), job, Datasets.of(job, data.get(site)));
   }
 
   @Override

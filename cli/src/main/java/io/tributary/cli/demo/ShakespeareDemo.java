@@ -2,18 +2,15 @@ package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
-import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.examples.shakespeare.RoleSites;
@@ -198,20 +195,13 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
   }
 
   private double baseline(JobSpec job, FederationHome home, String largest) {
-    Map<String, LocalTrainer> trainers = new LinkedHashMap<>();
-    try {
-      for (String site : home.sites()) {
-        trainers.put(site, new ModelTrainer(SiteData.of(data(home, site))));
-      }
-      Counted shown = new Counted();
-      LiveLine.show(shown);
-      AloneBaseline alone = new AloneBaseline(job, shown);
-      say("Now %s trains alone, for comparison (not counted in the time) ...", largest);
-      float[] best =
-          alone.train(new SiteName(largest), trainers.get(largest), roundsTaken(home, largest));
-      return alone.unionLoss(best, trainers.values());
-    } finally {
-      trainers.values().forEach(LocalTrainer::close);
+    Counted shown = new Counted();
+    LiveLine.show(shown);
+    say("Now %s trains alone, for comparison (not counted in the time) ...", largest);
+    try (Comparison comparison = new Comparison(job, home, 1, shown)) {
+      float[] initial = InitialWeights.create(job.modelConfig().layout(), job.seed());
+      return comparison.unionLoss(
+          comparison.stoppedEarly(largest, initial, roundsTaken(home, largest)));
     }
   }
 

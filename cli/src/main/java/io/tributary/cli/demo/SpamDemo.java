@@ -8,13 +8,13 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.scoring.Baseline;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.StartingWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.tensor.Layout;
@@ -304,18 +304,7 @@ public final class SpamDemo extends Demo<SpamResult> {
 
   /** The weights that the coordinator started from: they follow from the job and the import. */
   static float[] initialWeights(JobSpec job, Path imported) throws IOException {
-    ModelDirectory model = new ModelDirectory(imported);
-    Layout layout = job.modelConfig().layout();
-    float[] weights = new float[layout.parameterCount()];
-    try (StartingWeights stream =
-        StartingWeights.open(
-            layout,
-            job.seed(),
-            model.description().config().layout(),
-            model.weightsFile(model.description().digest()))) {
-      stream.next(weights, weights.length);
-    }
-    return weights;
+    return Baseline.firstWeights(job.modelConfig(), job.seed(), imported);
   }
 
   private SpamResult conclude(

@@ -145,7 +145,8 @@ public final class Baseline {
     return on.stream().map(set -> set.score(engine, weights, progress)).toList();
   }
 
-  private float[] train(TrainingEngine engine, float[] first, ScoringProgress progress) {
+  /** Returns the weights after the last round, or after the best if the job keeps that. */
+  public float[] train(TrainingEngine engine, float[] first, ScoringProgress progress) {
     boolean keepsBest = job.keep() == JobSpec.Keep.BEST;
     long total =
         rounds.stream()

@@ -45,7 +45,8 @@ public final class SiteSplit {
     }
   }
 
-  private static SiteSplit bySeed(SiteName site, JobSpec job, Dataset dataset) {
+  /** Splits as a job without DP-SGD does. */
+  public static SiteSplit bySeed(SiteName site, JobSpec job, Dataset dataset) {
     Split split = dataset.split();
     int steps = Math.toIntExact(split.plan(job).steps());
     LocalTraining local =
