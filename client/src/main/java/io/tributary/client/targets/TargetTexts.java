@@ -3,15 +3,17 @@ package io.tributary.client.targets;
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.TextDataset;
+import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Span;
 import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.examples.EncodedExamples;
 import io.tributary.training.examples.EncodedText;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.Examples;
+import io.tributary.training.examples.HeldOutSplit;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.examples.TaggedText;
 import io.tributary.training.examples.TextInput;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.ObjIntConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -153,13 +156,28 @@ public final class TargetTexts implements RecordExamples {
     return Optional.of(new TaggedText(encoder, words, tags.indices(), reader.tags()));
   }
 
-  /** The texts that fit, split into training and validation set. */
+  /** Splits the texts that fit. All windows of a text are on one side. */
   public ExampleSource examples(JobSpec job) {
-    return new EncodedExamples(
-        texts.stream().flatMap(Optional::stream).toList(),
+    List<EncodedText> all = texts.stream().flatMap(Optional::stream).toList();
+    Checks.atLeast("the number of labelled texts", all.size(), 2);
+    HeldOutSplit split =
+        new HeldOutSplit(
+            all.size(), i -> all.get(i).tokens(), job.data().heldOutShare(), job.seed());
+    return new ExampleSource.Of(
         job.model().textConfig().contextLength(),
-        job.data().heldOutShare(),
-        job.seed());
+        windows(all, split.training(), true),
+        windows(all, split.heldOut(), false),
+        IntStream.of(split.heldOut()).mapToLong(i -> all.get(i).targets()).sum());
+  }
+
+  private static Examples windows(List<EncodedText> all, int[] chosen, boolean training) {
+    List<ObjIntConsumer<TokenBatch>> windows = new ArrayList<>();
+    for (int index : chosen) {
+      EncodedText text = all.get(index);
+      IntStream.range(0, text.windows())
+          .forEach(at -> windows.add((batch, row) -> text.fill(at, training, batch, row)));
+    }
+    return Examples.of(windows.size(), (at, batch, row) -> windows.get(at).accept(batch, row));
   }
 
   /** The others. */

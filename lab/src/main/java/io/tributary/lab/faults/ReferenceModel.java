@@ -185,11 +185,6 @@ final class ReferenceModel {
     return sites.stream().mapToLong(site -> Math.min(FakeTrainer.weight(site), most)).sum();
   }
 
-  /** What a site without noise trains. */
-  float[] expectedDelta(SiteName site, int round, float[] base) {
-    return FakeTrainer.delta(job, site, round, base, 0);
-  }
-
   /** Mixes values into one, for fingerprints. */
   static long mix(long before, long value) {
     return CounterRandom.deriveSeed(before, value);

@@ -21,26 +21,20 @@ record Example(List<Integer> inputs, List<Integer> targets) {
 
   /** A list as the engine reads it. */
   static Examples all(List<Example> examples, boolean classifies) {
-    return new Examples() {
-      @Override
-      public int count() {
-        return examples.size();
-      }
-
-      @Override
-      public void fill(int index, TokenBatch batch, int sequence) {
-        Example example = examples.get(index);
-        for (int at = 0; at < example.inputs().size(); at++) {
-          batch.setInput(sequence, at, example.inputs().get(at));
-          if (!classifies) {
-            batch.setTarget(sequence, at, example.targets().get(at));
+    return Examples.of(
+        examples.size(),
+        (index, batch, sequence) -> {
+          Example example = examples.get(index);
+          for (int at = 0; at < example.inputs().size(); at++) {
+            batch.setInput(sequence, at, example.inputs().get(at));
+            if (!classifies) {
+              batch.setTarget(sequence, at, example.targets().get(at));
+            }
           }
-        }
-        if (classifies) {
-          batch.setLabel(sequence, example.targets().get(0));
-        }
-      }
-    };
+          if (classifies) {
+            batch.setLabel(sequence, example.targets().get(0));
+          }
+        });
   }
 
   long asked() {

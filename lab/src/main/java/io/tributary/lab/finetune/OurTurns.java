@@ -14,7 +14,6 @@ import io.tributary.training.decode.TokenSampler;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.SingleTexts;
 import java.io.BufferedReader;
 import java.io.EOFException;
@@ -145,31 +144,11 @@ public final class OurTurns {
 
   /** Each batch of the turn is an epoch, so that the engine's shuffling keeps it together. */
   private ExampleSource source(int turn) {
-    return new ExampleSource() {
-      @Override
-      public int contextLength() {
-        return model.contextLength();
-      }
-
-      @Override
-      public int trainingCount() {
-        return plan.workload().batch;
-      }
-
-      @Override
-      public Examples training(long seed, int epoch) {
-        return Example.all(plan.turns().get(turn).get(epoch), plan.classes() > 0);
-      }
-
-      @Override
-      public Examples heldOut() {
-        return Example.all(plan.validation(), plan.classes() > 0);
-      }
-
-      @Override
-      public long heldOutTargets() {
-        return plan.validation().stream().mapToLong(Example::asked).sum();
-      }
-    };
+    return new ExampleSource.Of(
+        model.contextLength(),
+        plan.workload().batch,
+        (seed, epoch) -> Example.all(plan.turns().get(turn).get(epoch), plan.classes() > 0),
+        Example.all(plan.validation(), plan.classes() > 0),
+        plan.validation().stream().mapToLong(Example::asked).sum());
   }
 }

@@ -13,6 +13,7 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UpdateRules;
@@ -52,7 +53,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -77,14 +77,22 @@ public sealed interface Corpus {
   /** Some of the records, in that order. */
   Corpus of(int... records);
 
+  /** Returns all records as the training set, and as the validation set too. */
+  Split split();
+
   /** Trains on all records as a task says, without noise; the engine is the calling thread's. */
-  TrainingResult train(TrainingEngine engine, TrainingTask task, TrainingProgress progress);
+  default TrainingResult train(
+      TrainingEngine engine, TrainingTask task, TrainingProgress progress) {
+    return split().train(engine, task, task.job().local(), progress, () -> {});
+  }
 
   /** Lends the model, one record at a time. */
   void byRecord(TrainingEngine engine, float[] weights, Consumer<RecordModel> work);
 
   /** Evaluates a model on all records. */
-  Evaluation evaluate(TrainingEngine engine, float[] weights);
+  default Evaluation evaluate(TrainingEngine engine, float[] weights) {
+    return split().evaluate(engine, job(), weights, (done, total) -> {}, () -> {});
+  }
 
   /** The loss of each record. */
   default double[] losses(TrainingEngine engine, float[] weights) {
@@ -252,25 +260,14 @@ public sealed interface Corpus {
     }
 
     @Override
-    public TrainingResult train(
-        TrainingEngine engine, TrainingTask task, TrainingProgress progress) {
-      try (TableEngine own = TableEngine.of(engine, model(), task.weights())) {
-        return own.train(
-            scaled(), task.job().local(), task.learningRate(), task.batchSeed(), progress);
-      }
+    public Split split() {
+      return new Split.OfRows(model(), scaled(), scaled());
     }
 
     @Override
     public void byRecord(TrainingEngine engine, float[] weights, Consumer<RecordModel> work) {
       try (TableEngine own = TableEngine.of(engine, model(), weights)) {
         work.accept(own.byRecord(scaled(), null));
-      }
-    }
-
-    @Override
-    public Evaluation evaluate(TrainingEngine engine, float[] weights) {
-      try (TableEngine own = TableEngine.of(engine, model(), weights)) {
-        return own.evaluate(scaled(), done -> {});
       }
     }
   }
@@ -339,62 +336,17 @@ public sealed interface Corpus {
           .collect(Collectors.toSet());
     }
 
-    private Examples inOrder(int[] order) {
-      return new Examples() {
-        @Override
-        public int count() {
-          return order.length;
-        }
-
-        @Override
-        public void fill(int index, TokenBatch batch, int sequence) {
-          batch.setWindow(sequence, passages.get(order[index]));
-        }
-      };
-    }
-
-    private ExampleSource examples() {
-      return new ExampleSource() {
-        @Override
-        public int contextLength() {
-          return WINDOW;
-        }
-
-        @Override
-        public int trainingCount() {
-          return count();
-        }
-
-        @Override
-        public Examples training(long seed, int epoch) {
-          return inOrder(new CounterRandom(seed, epoch).permutation(count()));
-        }
-
-        @Override
-        public Examples heldOut() {
-          return training(0, 0);
-        }
-
-        @Override
-        public long heldOutTargets() {
-          return (long) count() * WINDOW;
-        }
-      };
+    private Examples shuffled(long seed, int epoch) {
+      return Examples.of(
+          new CounterRandom(seed, epoch).permutation(count()),
+          (passage, batch, sequence) -> batch.setWindow(sequence, passages.get(passage)));
     }
 
     @Override
-    public TrainingResult train(
-        TrainingEngine engine, TrainingTask task, TrainingProgress progress) {
-      return engine
-          .use(job)
-          .train(
-              task.weights(),
-              examples(),
-              task.job().local(),
-              task.learningRate(),
-              task.batchSeed(),
-              progress,
-              () -> {});
+    public Split split() {
+      return new Split.OfSequences(
+          new ExampleSource.Of(
+              WINDOW, count(), this::shuffled, shuffled(0, 0), (long) count() * WINDOW));
     }
 
     @Override
@@ -407,13 +359,6 @@ public sealed interface Corpus {
               TokenMarks.BYTES,
               i -> new SingleTexts.Text(i * (WINDOW + 1), (i + 1) * (WINDOW + 1), -1));
       work.accept(engine.use(job).byRecord(weights, texts));
-    }
-
-    @Override
-    public Evaluation evaluate(TrainingEngine engine, float[] weights) {
-      return engine
-          .use(job.model().textConfig())
-          .evaluate(weights, examples(), done -> {}, () -> {});
     }
   }
 
@@ -460,40 +405,17 @@ public sealed interface Corpus {
       return each;
     }
 
+    /** It has no validation set, because texts are evaluated whole. */
     @Override
-    public TrainingResult train(
-        TrainingEngine engine, TrainingTask task, TrainingProgress progress) {
-      return engine
-          .use(job)
-          .train(
-              task.weights(),
-              records().toTrainOn().examples(),
-              task.job().local(),
-              task.learningRate(),
-              task.batchSeed(),
-              progress,
-              () -> {});
+    public Split split() {
+      return records().toTrainOn();
     }
 
     @Override
     public void byRecord(TrainingEngine engine, float[] weights, Consumer<RecordModel> work) {
       RecordExamples own =
-          new RecordExamples() {
-            @Override
-            public boolean isUsable(int index) {
-              return true;
-            }
-
-            @Override
-            public void fill(
-                int index,
-                boolean whole,
-                RandomGenerator random,
-                TokenBatch batch,
-                Runnable filled) {
+          (index, whole, random, batch, filled) ->
               all.fill(chosen.get(index), whole, random, batch, filled);
-            }
-          };
       work.accept(engine.use(job).byRecord(weights, own));
     }
 

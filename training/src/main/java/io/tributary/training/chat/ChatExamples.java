@@ -10,7 +10,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -108,37 +107,11 @@ public final class ChatExamples implements RecordExamples {
     }
     HeldOutSplit split =
         new HeldOutSplit(usable.length, i -> IntStream.of(hashes[usable[i]]), heldOutShare, seed);
-    Function<int[], Part> part =
-        chosen -> new Part(IntStream.of(chosen).mapToObj(i -> examples.get(usable[i])).toList());
-    return new Split(contextLength, part.apply(split.training()), part.apply(split.heldOut()));
-  }
-
-  private record Part(List<ChatExample> examples) implements Examples {
-    @Override
-    public int count() {
-      return examples.size();
-    }
-
-    @Override
-    public void fill(int index, TokenBatch batch, int sequence) {
-      examples.get(index).fill(batch, sequence);
-    }
-  }
-
-  private record Split(int contextLength, Part trained, Part heldOut) implements ExampleSource {
-    @Override
-    public int trainingCount() {
-      return trained.count();
-    }
-
-    @Override
-    public Examples training(long seed, int epoch) {
-      return trained;
-    }
-
-    @Override
-    public long heldOutTargets() {
-      return heldOut.examples().stream().mapToLong(ChatExample::targetCount).sum();
-    }
+    Examples.Filler filler = (i, batch, sequence) -> examples.get(usable[i]).fill(batch, sequence);
+    return new ExampleSource.Of(
+        contextLength,
+        Examples.of(split.training(), filler),
+        Examples.of(split.heldOut(), filler),
+        IntStream.of(split.heldOut()).mapToLong(i -> examples.get(usable[i]).targetCount()).sum());
   }
 }

@@ -1,5 +1,7 @@
 package io.tributary.training.examples;
 
+import java.util.function.BiFunction;
+
 /**
  * A site's data as one task sees it. All of it follows from (data, job): what is held out is the
  * same in every round and after every restart, hidden tokens included.
@@ -24,4 +26,23 @@ public interface ExampleSource {
 
   /** Answers that are asked for in all of {@link #heldOut()}. */
   long heldOutTargets();
+
+  /** A source whose epochs a function makes from the task's seed and the epoch's number. */
+  record Of(
+      int contextLength,
+      int trainingCount,
+      BiFunction<Long, Integer, Examples> epochs,
+      Examples heldOut,
+      long heldOutTargets)
+      implements ExampleSource {
+    /** Every epoch has the same examples. */
+    public Of(int contextLength, Examples training, Examples heldOut, long heldOutTargets) {
+      this(contextLength, training.count(), (seed, epoch) -> training, heldOut, heldOutTargets);
+    }
+
+    @Override
+    public Examples training(long seed, int epoch) {
+      return epochs.apply(seed, epoch);
+    }
+  }
 }

@@ -15,4 +15,26 @@ public interface Examples {
    * @param sequence which sequence of it
    */
   void fill(int index, TokenBatch batch, int sequence);
+
+  /** Does the work of {@link #fill}. */
+  @FunctionalInterface
+  interface Filler {
+    void fill(int index, TokenBatch batch, int sequence);
+  }
+
+  static Examples of(int count, Filler filler) {
+    record Filled(int count, Filler filler) implements Examples {
+      @Override
+      public void fill(int index, TokenBatch batch, int sequence) {
+        filler.fill(index, batch, sequence);
+      }
+    }
+    return new Filled(count, filler);
+  }
+
+  /** Makes an example of each of these records. The filler gets the record in place of an index. */
+  static Examples of(int[] records, Filler filler) {
+    return of(
+        records.length, (index, batch, sequence) -> filler.fill(records[index], batch, sequence));
+  }
 }

@@ -66,12 +66,12 @@ public final class LabelledExamples implements SplitExamples {
 
   @Override
   public Examples training(long seed, int epoch) {
-    return new Chosen(training);
+    return Examples.of(training, this::fill);
   }
 
   @Override
   public Examples heldOut() {
-    return new Chosen(heldOut);
+    return Examples.of(heldOut, this::fill);
   }
 
   @Override
@@ -107,22 +107,8 @@ public final class LabelledExamples implements SplitExamples {
     return low;
   }
 
-  private final class Chosen implements Examples {
-    private final int[] chosen;
-
-    private Chosen(int[] chosen) {
-      this.chosen = chosen;
-    }
-
-    @Override
-    public int count() {
-      return chosen.length;
-    }
-
-    @Override
-    public void fill(int index, TokenBatch batch, int sequence) {
-      LabelledExamples.fill(texts.text(), marks, texts.get(chosen[index]), batch, sequence);
-    }
+  private void fill(int text, TokenBatch batch, int sequence) {
+    fill(texts.text(), marks, texts.get(text), batch, sequence);
   }
 
   static void fill(

@@ -6,7 +6,9 @@ import java.util.random.RandomGenerator;
 /** A site's texts one by one, for DP-SGD: what one gives depends on no other. */
 public interface RecordExamples {
   /** Whether the job can make an example of a text. */
-  boolean isUsable(int index);
+  default boolean isUsable(int index) {
+    return true;
+  }
 
   /**
    * Fills a batch of one with each example of a text in turn, and runs {@code filled} on it.

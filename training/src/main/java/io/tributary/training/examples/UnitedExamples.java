@@ -1,67 +1,33 @@
 package io.tributary.training.examples;
 
-import io.tributary.training.engine.TokenBatch;
-import java.util.List;
-
 /**
  * The examples of several sites as if they were one's: what a federation avoids, and is compared
  * with. Each keeps its own held-out part.
  */
-public final class UnitedExamples implements ExampleSource {
-  private final List<ExampleSource> sources;
+public final class UnitedExamples {
+  private UnitedExamples() {}
 
-  /** Unites at least one. */
-  public UnitedExamples(List<? extends ExampleSource> sources) {
-    this.sources = List.copyOf(sources);
-    if (this.sources.stream().mapToInt(ExampleSource::contextLength).distinct().count() != 1) {
-      throw new IllegalArgumentException(
-          "there must be one source or more, all for the same context length");
+  public static ExampleSource of(ExampleSource first, ExampleSource second) {
+    if (first.contextLength() != second.contextLength()) {
+      throw new IllegalArgumentException("both sources must be for the same context length");
     }
+    return new ExampleSource.Of(
+        first.contextLength(),
+        Math.addExact(first.trainingCount(), second.trainingCount()),
+        (seed, epoch) -> joined(first.training(seed, epoch), second.training(seed, epoch)),
+        joined(first.heldOut(), second.heldOut()),
+        first.heldOutTargets() + second.heldOutTargets());
   }
 
-  @Override
-  public int contextLength() {
-    return sources.get(0).contextLength();
-  }
-
-  @Override
-  public int trainingCount() {
-    return Math.toIntExact(sources.stream().mapToLong(ExampleSource::trainingCount).sum());
-  }
-
-  @Override
-  public Examples training(long seed, int epoch) {
-    return new Row(sources.stream().map(source -> source.training(seed, epoch)).toList());
-  }
-
-  @Override
-  public Examples heldOut() {
-    return new Row(sources.stream().map(ExampleSource::heldOut).toList());
-  }
-
-  @Override
-  public long heldOutTargets() {
-    return sources.stream().mapToLong(ExampleSource::heldOutTargets).sum();
-  }
-
-  /** One after the other. */
-  private record Row(List<Examples> parts) implements Examples {
-    @Override
-    public int count() {
-      return Math.toIntExact(parts.stream().mapToLong(Examples::count).sum());
-    }
-
-    @Override
-    public void fill(int index, TokenBatch batch, int sequence) {
-      int at = index;
-      for (Examples part : parts) {
-        if (at < part.count()) {
-          part.fill(at, batch, sequence);
-          return;
-        }
-        at -= part.count();
-      }
-      throw new IllegalArgumentException("example " + index + " is not one of " + count());
-    }
+  private static Examples joined(Examples first, Examples second) {
+    return Examples.of(
+        Math.addExact(first.count(), second.count()),
+        (index, batch, sequence) -> {
+          if (index < first.count()) {
+            first.fill(index, batch, sequence);
+          } else {
+            second.fill(index - first.count(), batch, sequence);
+          }
+        });
   }
 }

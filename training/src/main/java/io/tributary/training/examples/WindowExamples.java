@@ -139,12 +139,12 @@ abstract class WindowExamples implements SplitExamples {
 
   @Override
   public final Examples training(long seed, int epoch) {
-    return new Windows(trainingWindows(seed, epoch), CounterRandom.deriveSeed(seed, epoch));
+    return examples(trainingWindows(seed, epoch), CounterRandom.deriveSeed(seed, epoch));
   }
 
   @Override
   public final Examples heldOut() {
-    return new Windows(heldOutWindows(), splitSeed);
+    return examples(heldOutWindows(), splitSeed);
   }
 
   @Override
@@ -206,26 +206,14 @@ abstract class WindowExamples implements SplitExamples {
     return Math.max(1, (region.size() - lookahead) / stride);
   }
 
-  private final class Windows implements Examples {
-    private final List<Window> windows;
-    private final long seed;
-
-    private Windows(List<Window> windows, long seed) {
-      this.windows = windows;
-      this.seed = seed;
-    }
-
-    @Override
-    public int count() {
-      return windows.size();
-    }
-
-    @Override
-    public void fill(int index, TokenBatch batch, int sequence) {
-      CounterRandom random =
-          new CounterRandom(CounterRandom.deriveSeed(seed, index), EXAMPLE_STREAM);
-      WindowExamples.this.fill(windows.get(index), random, batch, sequence);
-    }
+  private Examples examples(List<Window> windows, long seed) {
+    return Examples.of(
+        windows.size(),
+        (index, batch, sequence) -> {
+          CounterRandom random =
+              new CounterRandom(CounterRandom.deriveSeed(seed, index), EXAMPLE_STREAM);
+          fill(windows.get(index), random, batch, sequence);
+        });
   }
 
   /**

@@ -33,7 +33,7 @@ class UnitedExamplesTest {
   void eachPartKeepsItsOwnHeldOutExamples() {
     ExampleSource one = texts("abcdefgh", 2);
     ExampleSource other = texts("ijkl", 2);
-    ExampleSource both = new UnitedExamples(List.of(one, other));
+    ExampleSource both = UnitedExamples.of(one, other);
     List<Integer> training = new ArrayList<>(inputs(one.training(1, 0)));
     training.addAll(inputs(other.training(1, 0)));
     List<Integer> heldOut = new ArrayList<>(inputs(one.heldOut()));
@@ -45,8 +45,7 @@ class UnitedExamplesTest {
 
   @Test
   void partsMustBeForTheSameContext() {
-    assertThatThrownBy(() -> new UnitedExamples(List.of(texts("abcd", 2), texts("abcd", 3))))
+    assertThatThrownBy(() -> UnitedExamples.of(texts("abcd", 2), texts("abcd", 3)))
         .hasMessageContaining("the same context length");
-    assertThatThrownBy(() -> new UnitedExamples(List.of())).hasMessageContaining("one source");
   }
 }

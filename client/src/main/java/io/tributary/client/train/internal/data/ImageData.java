@@ -216,46 +216,18 @@ final class ImageData extends SequenceData implements RecordExamples {
     BitSet held = ImageGroups.heldOut(images, labelled(), job);
     int[] training = labelled().filter(image -> !held.get(image)).toArray();
     int[] heldOut = held.stream().toArray();
-    return new ExampleSource() {
-      @Override
-      public int contextLength() {
-        return job.model().contextLength();
-      }
-
-      @Override
-      public int trainingCount() {
-        return training.length;
-      }
-
-      @Override
-      public Examples training(long seed, int epoch) {
-        return chosen(
-            training, image -> OptionalLong.of(CounterRandom.deriveSeed(seed, epoch, image)));
-      }
-
-      @Override
-      public Examples heldOut() {
-        return chosen(heldOut, image -> OptionalLong.empty());
-      }
-
-      @Override
-      public long heldOutTargets() {
-        return heldOut.length;
-      }
-    };
+    return new ExampleSource.Of(
+        model.contextLength(),
+        training.length,
+        (seed, epoch) ->
+            chosen(
+                training, image -> OptionalLong.of(CounterRandom.deriveSeed(seed, epoch, image))),
+        chosen(heldOut, image -> OptionalLong.empty()),
+        heldOut.length);
   }
 
   private Examples chosen(int[] indices, IntFunction<OptionalLong> seeds) {
-    return new Examples() {
-      @Override
-      public int count() {
-        return indices.length;
-      }
-
-      @Override
-      public void fill(int index, TokenBatch batch, int sequence) {
-        ImageData.this.fill(indices[index], seeds.apply(indices[index]), batch, sequence);
-      }
-    };
+    return Examples.of(
+        indices, (image, batch, sequence) -> fill(image, seeds.apply(image), batch, sequence));
   }
 }

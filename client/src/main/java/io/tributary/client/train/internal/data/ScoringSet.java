@@ -3,10 +3,12 @@ package io.tributary.client.train.internal.data;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.random.CounterRandom;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TextScorer;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.scoring.ScoredExample;
@@ -18,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /** The records that models are scored on. A record is a list of usable rows or texts. */
@@ -122,24 +123,11 @@ public sealed interface ScoringSet {
       }
       int[] bounds = firsts.add(examples.count()).build().toArray();
       RecordExamples byRecord =
-          new RecordExamples() {
-            @Override
-            public boolean isUsable(int index) {
-              return true;
-            }
-
-            @Override
-            public void fill(
-                int index,
-                boolean whole,
-                RandomGenerator random,
-                TokenBatch batch,
-                Runnable filled) {
-              for (int i = bounds[index]; i < bounds[index + 1]; i++) {
-                batch.clear();
-                examples.fill(i, batch, 0);
-                filled.run();
-              }
+          (index, whole, random, batch, filled) -> {
+            for (int i = bounds[index]; i < bounds[index + 1]; i++) {
+              batch.clear();
+              examples.fill(i, batch, 0);
+              filled.run();
             }
           };
       return new OfSequences(
@@ -170,8 +158,27 @@ public sealed interface ScoringSet {
     }
 
     @Override
-    public Split.OfSequences toTrainOn() {
-      return new Split.OfSequences(new Split.Chosen(model, byRecord, flat(records)));
+    public Split toTrainOn() {
+      int[] chosen = flat(records);
+      return new Split.OfSequences(
+          new ExampleSource.Of(
+              model.contextLength(),
+              chosen.length,
+              (seed, epoch) -> epoch(chosen, CounterRandom.deriveSeed(seed, epoch)),
+              epoch(new int[0], 0),
+              0));
+    }
+
+    /** As in DP-SGD, each text gives one window at a random place. */
+    private Examples epoch(int[] chosen, long seed) {
+      return Examples.of(
+          chosen.length,
+          (index, batch, sequence) -> {
+            TokenBatch one = TokenBatch.of(model, 1);
+            CounterRandom random = new CounterRandom(seed, index);
+            byRecord.fill(
+                chosen[index], false, random, one, () -> batch.setSequence(sequence, one));
+          });
     }
 
     @Override

@@ -7,16 +7,11 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.random.CounterRandom;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
-import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.examples.Examples;
-import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
@@ -176,53 +171,7 @@ public sealed interface Split {
 
     @Override
     public Split plus(Split other) {
-      return new OfSequences(new UnitedExamples(List.of(examples, ((OfSequences) other).examples)));
-    }
-  }
-
-  /** A private job's training texts. As in DP-SGD, each gives one window at a random place. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Chosen(TextModelConfig model, RecordExamples texts, int[] chosen)
-      implements ExampleSource {
-    @Override
-    public int contextLength() {
-      return model.contextLength();
-    }
-
-    @Override
-    public int trainingCount() {
-      return chosen.length;
-    }
-
-    @Override
-    public Examples training(long seed, int epoch) {
-      return new Examples() {
-        @Override
-        public int count() {
-          return chosen.length;
-        }
-
-        @Override
-        public void fill(int index, TokenBatch batch, int sequence) {
-          TokenBatch one = TokenBatch.of(model, 1);
-          texts.fill(
-              chosen[index],
-              false,
-              new CounterRandom(CounterRandom.deriveSeed(seed, epoch), index),
-              one,
-              () -> batch.setSequence(sequence, one));
-        }
-      };
-    }
-
-    @Override
-    public Examples heldOut() {
-      return new Chosen(model, texts, new int[0]).training(0, 0);
-    }
-
-    @Override
-    public long heldOutTargets() {
-      return 0;
+      return new OfSequences(UnitedExamples.of(examples, ((OfSequences) other).examples));
     }
   }
 }
