@@ -80,7 +80,7 @@ final class SwarmClient implements WireListener {
       case TASK_OFFER -> offered(connection, message.getTaskOffer());
       case UPLOAD_STATUS -> upload(connection, message.getUploadStatus());
       case TASK_OUTCOME -> outcome(message.getTaskOutcome());
-      case LOG_ENTRIES -> events.logEntries(message.getLogEntries().getEntriesCount());
+      case LOG_ENTRIES -> events.logEntries();
       case FAREWELL -> {
         over = true;
         events.farewell(message.getFarewell().getCompleted(), message.getFarewell().getReason());

@@ -27,7 +27,6 @@ final class SwarmEvents {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private long count; // of events; guarded by this
   private int farewells; // guarded by this
-  private long logEntries; // guarded by this
 
   /**
    * A receipt that a client was sent.
@@ -101,9 +100,8 @@ final class SwarmEvents {
     }
   }
 
-  synchronized void logEntries(int entries) {
+  synchronized void logEntries() {
     count++;
-    logEntries += entries;
   }
 
   synchronized void farewell(boolean completed, String reason) {
@@ -146,10 +144,6 @@ final class SwarmEvents {
   /** Grows with everything that any client hears: for whoever watches for a standstill. */
   synchronized long count() {
     return count;
-  }
-
-  synchronized long logEntries() {
-    return logEntries;
   }
 
   synchronized List<TakenReceipt> receipts() {

@@ -52,7 +52,6 @@ public final class FakeDisk {
   private final DirectoryNode root = new DirectoryNode();
   private final List<EntryChange> unsynced = new ArrayList<>();
   private long capacityBytes = Long.MAX_VALUE;
-  private long version;
 
   /**
    * Gives a process its view; every path, channel and stream of it goes through {@code faults}.
@@ -90,14 +89,8 @@ public final class FakeDisk {
     return bytes;
   }
 
-  /** Returns a number that grows with every change of content, entries or durability. */
-  public long version() {
-    return version;
-  }
-
   /** Cuts the power: no process may be alive; mount anew afterwards. */
   public void losePower(RandomGenerator random, Survival survival) {
-    version++;
     for (EntryChange change : unsynced) {
       boolean survives =
           switch (survival) {
@@ -244,7 +237,6 @@ public final class FakeDisk {
   }
 
   private void change(Entry... entries) {
-    version++;
     for (Entry entry : entries) {
       put(entry.directory().entries, entry);
     }
@@ -268,7 +260,6 @@ public final class FakeDisk {
 
   /** Makes every change of this directory durable; a rename between two is one change. */
   void sync(DirectoryNode directory) {
-    version++;
     unsynced.removeIf(
         change -> {
           boolean concerned =
@@ -281,12 +272,10 @@ public final class FakeDisk {
   }
 
   void force(FileNode file) {
-    version++;
     file.force();
   }
 
   void truncate(FileNode file, int size) {
-    version++;
     file.truncate(size);
   }
 
@@ -296,7 +285,6 @@ public final class FakeDisk {
    * @return how many bytes were written, at least 1
    */
   int write(FakePath path, FileNode file, int position, byte[] data) throws IOException {
-    version++;
     if (capacityBytes == Long.MAX_VALUE || fits(file, position, data.length)) {
       file.write(position, data);
       return data.length;

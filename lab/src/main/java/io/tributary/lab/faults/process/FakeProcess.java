@@ -57,11 +57,6 @@ public final class FakeProcess {
     return death;
   }
 
-  /** Returns the virtual time and the events. */
-  public EventQueue events() {
-    return events;
-  }
-
   /** Returns what was thrown where nothing should be: defects of what is simulated. */
   public List<Throwable> defects() {
     return defects;
