@@ -9,7 +9,6 @@ import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.engine.VocabularyEnds;
 import io.tributary.training.examples.Examples;
-import io.tributary.training.frozen.VectorCache.Key;
 import io.tributary.training.samediff.SameDiffTextEncoder;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -53,7 +52,7 @@ final class TextFeatures implements FrozenFeatures {
       discardVectors();
       weights = layout.withTrainableValues(parameters, new float[layout.trainableCount()]);
       encoder.load(weights);
-      Key digest = digest(weights.length, i -> Float.floatToRawIntBits(weights[i]));
+      VectorCache.Key digest = digest(weights.length, i -> Float.floatToRawIntBits(weights[i]));
       cache = caches.apply(List.of(config, digest, ComputeThreads.count()));
     }
   }
@@ -122,12 +121,12 @@ final class TextFeatures implements FrozenFeatures {
     return one;
   }
 
-  private static Key key(TokenBatch batch, int sequence) {
+  private static VectorCache.Key key(TokenBatch batch, int sequence) {
     int first = sequence * batch.length();
     return digest(batch.length(), i -> batch.present(first + i) ? batch.input(first + i) : -1);
   }
 
-  private static Key digest(int count, IntUnaryOperator value) {
+  private static VectorCache.Key digest(int count, IntUnaryOperator value) {
     MessageDigest digest = Sha256.begin();
     ByteBuffer block = ByteBuffer.allocate(512);
     for (int i = 0; i < count; i++) {
@@ -137,7 +136,7 @@ final class TextFeatures implements FrozenFeatures {
       }
     }
     ByteBuffer bytes = ByteBuffer.wrap(digest.digest());
-    return new Key(bytes.getLong(), bytes.getLong());
+    return new VectorCache.Key(bytes.getLong(), bytes.getLong());
   }
 
   @Override
