@@ -1,6 +1,6 @@
 """Logits and losses of examples, for any architecture and head."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from typing import Any
 
@@ -133,7 +133,7 @@ class Forward:
         wanted = [target for each in examples for target in each["targets"] if target != NO_TARGET]
         return torch.tensor(wanted, device=self.model.device)
 
-    def loss(self, logits: torch.Tensor, examples: list[Json], class_weights: list[float] | None = None) -> torch.Tensor:
+    def loss(self, logits: torch.Tensor, examples: list[Json], class_weights: Sequence[float] = ()) -> torch.Tensor:
         """The sum over all targets."""
         if self.head not in ("regression", "multi-label"):
             weights = logits.new_tensor(class_weights) if class_weights else None

@@ -55,7 +55,7 @@ class Loaded:
             with self.memory.bounded():
                 with torch.autocast(flat.device.type, torch.bfloat16) if self.bf16 else torch.enable_grad():
                     logits = self.forward.logits(examples)
-                loss = self.forward.loss(logits, examples, body.get("classWeights")) / body["targets"]
+                loss = self.forward.loss(logits, examples, body.get("classWeights", ())) / body["targets"]
             del logits  # the backward pass does not need them, and they are the largest tensor
             self.tuned.add_gradient(loss, flat)
             total += loss.detach()

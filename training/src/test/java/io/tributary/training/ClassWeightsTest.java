@@ -227,6 +227,24 @@ class ClassWeightsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "local: {} | 1",
+        "local: {class-weights: {m: 9}} | Infinity",
+        "local: {class-weights: {m: 9}}, privacy: {protect: record, epsilon: 3, delta: 1.0e-5} | Infinity",
+        "local: {class-weights: {m: 9}, gradient-clipping-norm: 2} | 2"
+      })
+  void aPretrainedModelWithWeightsClipsItsBatchesOnlyIfTheJobSaysSo(String keys, double norm) {
+    JobSpec job =
+        JobFiles.fromYaml(
+            "{name: a, rounds: 1, model: {from: bert}, %s, %s}".formatted(CLASSES, keys),
+            directory,
+            "the job");
+    assertThat(JobSpec.fromJson(job.toJson()).local().gradientClippingNorm()).isEqualTo(norm);
+  }
+
   /** Invented texts or images, each of which follows from its number. */
   private static final class Records implements ExampleSource, Examples, RecordExamples {
     private final TextModelConfig model;

@@ -310,6 +310,10 @@ public final class UnresolvedJob {
     if (!local.hasNonNull("epochs")) {
       fill(local, "steps", STEPS);
     }
+    if (local.hasNonNull("class-weights")) {
+      // Clipping would shrink just those batches that hold a record of great weight.
+      fill(local, "gradient-clipping-norm", "none");
+    }
   }
 
   private void fillPrivate(ObjectNode job, ObjectNode tuning, boolean languageModel) {
