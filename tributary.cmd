@@ -14,8 +14,7 @@ if errorlevel 1 (
   exit /b 1
 )
 set "maven=%root%mvnw.cmd"
-call mvn.cmd --version >nul 2>&1
-if not errorlevel 1 set "maven=mvn.cmd"
+for %%m in (mvn.cmd) do if not "%%~$PATH:m"=="" set "maven=%%~$PATH:m"
 set "profile="
 if exist "%root%cli\target\tributary\lib\engine\nd4j-cuda-*.jar" set "profile=-Pcuda"
 pushd "%root%"
