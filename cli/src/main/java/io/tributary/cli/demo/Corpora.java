@@ -2,14 +2,14 @@ package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
+import io.tributary.client.scoring.Baseline;
 import io.tributary.client.train.ModelTrainer;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;
-import io.tributary.common.store.Json;
 import io.tributary.examples.shakespeare.SpeakingRole;
 import io.tributary.examples.shakespeare.SpokenPlays;
 import io.tributary.examples.spam.Mail;
@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -97,19 +96,12 @@ public final class Corpora {
     List<Mail> encoded = mails.subList(0, Math.min(mails.size(), ENCODED_MAILS));
     Path file = Files.write(scratch.resolve("mails.jsonl"), SpamSites.lines(encoded));
     DataSource source =
-        ConfigReader.readJson(
-            Json.MAPPER.writeValueAsBytes(
-                Map.of(
-                    "path",
-                    file.toString(),
-                    "format",
-                    "json-lines",
-                    "text",
-                    "text",
-                    "label",
-                    "label")),
-            DataSource.class,
-            "the mails");
+        DataSource.builder()
+            .path(file.toString())
+            .format(DataFormat.JSON_LINES)
+            .text(List.of("text"))
+            .label("label")
+            .build();
     Counted shown = new Counted();
     LiveLine.show(shown);
     AtomicInteger done = new AtomicInteger();
@@ -119,7 +111,7 @@ public final class Corpora {
               engine, SiteData.read(source, imported.resolve(PretrainedModel.TOKENIZER_FILE)))
           .encode(
               job,
-              SpamDemo.initialWeights(job, imported),
+              Baseline.firstWeights(job.modelConfig(), job.seed(), imported),
               () -> shown.at("encoding mail", done.incrementAndGet(), encoded.size()),
               (features, label) -> {
                 rows.add(Arrays.copyOf(features, features.length + 1));

@@ -77,7 +77,12 @@ public final class SpamDemo extends Demo<SpamResult> {
     this.options = options;
   }
 
-  private record Prepared(JobSpec job, FederationHome home, Path imported) {}
+  private record Prepared(JobSpec job, FederationHome home, Path imported) {
+    /** The weights that the coordinator started from: they follow from the job and the import. */
+    float[] initialWeights() throws IOException {
+      return Baseline.firstWeights(job.modelConfig(), job.seed(), imported);
+    }
+  }
 
   private Prepared prepare(Path directory) throws IOException, InterruptedException {
     LiveLine.show("fetching and reading the mails");
@@ -169,7 +174,7 @@ public final class SpamDemo extends Demo<SpamResult> {
 
   private SortedMap<SiteName, SiteData> encoded(Prepared prepared, List<String> columns)
       throws IOException {
-    float[] weights = initialWeights(prepared.job(), prepared.imported());
+    float[] weights = prepared.initialWeights();
     int all = mails.values().stream().mapToInt(List::size).sum();
     AtomicInteger done = new AtomicInteger();
     Counted shown = new Counted();
@@ -214,7 +219,7 @@ public final class SpamDemo extends Demo<SpamResult> {
     long startNanos = System.nanoTime();
     JobSummary summary = federate(home, "mail");
     double federationSeconds = (System.nanoTime() - startNanos) / 1e9;
-    float[] initial = initialWeights(job, prepared.imported());
+    float[] initial = prepared.initialWeights();
     Counted shown = new Counted();
     LiveLine.show(shown);
     try (Comparison evaluator = new Comparison(job, home, cores, shown)) {
@@ -300,11 +305,6 @@ public final class SpamDemo extends Demo<SpamResult> {
     if (bytes > 0) {
       peakBytes.put(pid, bytes);
     }
-  }
-
-  /** The weights that the coordinator started from: they follow from the job and the import. */
-  static float[] initialWeights(JobSpec job, Path imported) throws IOException {
-    return Baseline.firstWeights(job.modelConfig(), job.seed(), imported);
   }
 
   private SpamResult conclude(

@@ -7,7 +7,6 @@ import io.tributary.client.scoring.FinishedJob;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
@@ -15,8 +14,6 @@ import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.RecurrentConfig;
-import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.store.CoordinatorHome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * The job that made a model, where its home still tells it, and the weights that it started from.
@@ -33,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class ModelOrigin {
   private final AskedModel model;
   private final ModelConfig config;
-  private final Path home; // of a coordinator, if the model lies in one
+
   private final Optional<JobSpec> job;
   private final @Nullable Path initial;
 
@@ -41,8 +37,8 @@ public final class ModelOrigin {
   public ModelOrigin(AskedModel model, @Nullable Path initialWeights) throws IOException {
     this.model = model;
     this.config = model.description().config();
-    this.home = model.path().toAbsolutePath().resolve("../../..").normalize();
-    Optional<JobSpec> inLedger = inLedger();
+
+    Optional<JobSpec> inLedger = model.jobInLedger();
     Usage.require(
         inLedger.map(known -> known.model().personal()).isEmpty(),
         "the job has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home");
@@ -53,26 +49,15 @@ public final class ModelOrigin {
     }
   }
 
-  private Optional<JobSpec> inLedger() {
-    try {
-      return Files.exists(CoordinatorHome.ledger(home))
-          ? Optional.of(JobReader.of(home).spec(model.description().run()))
-          : Optional.empty();
-    } catch (UserErrorException e) {
-      LoggerFactory.getLogger(ModelOrigin.class).debug("the model's job is not known", e);
-      return Optional.empty();
-    }
-  }
-
   private Optional<String> initialDigest() {
     return job.map(known -> known.model().initialWeights());
   }
 
   private @Nullable Path imported() throws IOException {
-    if (initialDigest().isEmpty() || !Files.isDirectory(home.resolve("imported"))) {
+    if (initialDigest().isEmpty() || !Files.isDirectory(model.home().resolve("imported"))) {
       return null;
     }
-    try (Stream<Path> all = Files.list(home.resolve("imported"))) {
+    try (Stream<Path> all = Files.list(model.home().resolve("imported"))) {
       return all.filter(path -> new ModelDirectory(path).describes(initialDigest().orElseThrow()))
           .findAny()
           .orElse(null);

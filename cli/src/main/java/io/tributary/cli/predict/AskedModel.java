@@ -10,6 +10,8 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.JobOutline;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.slf4j.LoggerFactory;
 
 /**
  * The model that {@code --model} names: one of ours, or a Hugging Face model with its trained head.
@@ -100,5 +103,22 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
   public TextTokenizer openTokenizer() {
     return BaseTokenizers.open(
         description.textConfig(), path.resolve(ModelDirectory.TOKENIZER_FILE));
+  }
+
+  /** Returns where the coordinator's home is, if the model lies in one. */
+  public Path home() {
+    return path.toAbsolutePath().resolve("../../..").normalize();
+  }
+
+  /** Only the ledger knows the job, so a copy of the model outside its home has none. */
+  public Optional<JobSpec> jobInLedger() {
+    try {
+      return Files.exists(CoordinatorHome.ledger(home()))
+          ? Optional.of(JobReader.of(home()).spec(description.run()))
+          : Optional.empty();
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(AskedModel.class).debug("the model's job is not known", e);
+      return Optional.empty();
+    }
   }
 }

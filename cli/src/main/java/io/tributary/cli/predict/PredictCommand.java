@@ -30,8 +30,6 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.page.CsvCells;
 import io.tributary.common.tags.TagSet;
-import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.TextTagger;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
@@ -39,7 +37,6 @@ import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,7 +53,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.csv.CSVFormat;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -167,7 +163,12 @@ final class PredictCommand extends Verb {
         "--threshold is "
             + threshold
             + " but must be between 0 and 1, for a model of two classes or of several labels");
-    warnIfPersonal(description.run());
+    if (asked.jobInLedger().map(job -> job.model().personal()).isPresent()) {
+      err()
+          .printf(
+              "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home%n",
+              OneLine.of(description.run()));
+    }
     if (tags) {
       answerEntities(asked);
       return 0;
@@ -202,23 +203,6 @@ final class PredictCommand extends Verb {
               unanswered == 0 ? "" : "; the column note says why not all");
     }
     return unanswered == rows ? UserErrorException.Kind.FAILED.exitCode() : 0;
-  }
-
-  /** Only the ledger knows the job, so a copy of the model outside its home gets no warning. */
-  private void warnIfPersonal(String job) {
-    Path home = model.toAbsolutePath().resolve("../../..").normalize();
-    try {
-      if (Files.exists(CoordinatorHome.ledger(home))
-          && JobReader.of(home).spec(job).model().personal() != null) {
-        err()
-            .printf(
-                "warning: job %s has model.personal, and the coordinator's model has these tensors"
-                    + " untrained: take the model under finished/ in a site's home%n",
-                OneLine.of(job));
-      }
-    } catch (UserErrorException e) {
-      LoggerFactory.getLogger(PredictCommand.class).debug("the model's job is not known", e);
-    }
   }
 
   private void answerImages(AskedModel asked) throws IOException {

@@ -15,8 +15,6 @@ import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.ChatExample;
 import io.tributary.training.chat.ChatExamples;
 import io.tributary.training.chat.Message;
-import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.examples.TokenMarks;
 import java.io.UncheckedIOException;
 import java.util.Collections;
@@ -60,7 +58,7 @@ public final class Conversations {
    *
    * @throws UserErrorException if the model learns no conversations, whatever these hold
    */
-  private synchronized ChatExamples examples(JobSpec job) {
+  private synchronized ChatExamples encoded(JobSpec job) {
     if (job.objective() != Objective.LANGUAGE_MODEL && job.objective() != Objective.INFILLING) {
       throw UserErrorException.usage(
           "the job's objective is %s but this site's data is conversations, which need a model that writes text: if they are none, state data.text or data.format in the site's file"
@@ -96,18 +94,9 @@ public final class Conversations {
     return new ChatExamples(texts.size(), this::messages, encoder, contextLength);
   }
 
-  /** A job's training and validation sets. */
-  public ExampleSource split(JobSpec job) {
-    return logged(job).split(job.data().heldOutShare(), job.seed());
-  }
-
-  /** A private job's records. */
-  public RecordExamples records(JobSpec job) {
-    return logged(job);
-  }
-
-  private synchronized ChatExamples logged(JobSpec job) {
-    ChatExamples examples = examples(job);
+  /** Returns the examples of a job, and logs once what is cut off or left out. */
+  public synchronized ChatExamples examples(JobSpec job) {
+    ChatExamples examples = encoded(job);
     if (!warned) {
       report(job).warnings().forEach(warning -> LOG.warn("job={} {}", job.name(), warning));
     }
@@ -121,7 +110,7 @@ public final class Conversations {
   public synchronized ConversationReport report(@Nullable JobSpec job) {
     if (job != null && !waitsForBase(job)) {
       try {
-        ChatExamples examples = examples(job);
+        ChatExamples examples = encoded(job);
         warned = true;
         return counted(examples, job.model().textConfig().contextLength());
       } catch (UserErrorException toldByThePlan) {

@@ -71,8 +71,7 @@ final class DataWarnings {
         || !(options.data() instanceof SimulatedRecords || job.protectsRecords())) {
       return;
     }
-    SortedMap<SiteName, SimulatedData.Site> sites =
-        options.data().deal(job, options.partition(), options.sites(), options.threadsPerWorker());
+    SortedMap<SiteName, SimulatedData.Site> sites = options.deal();
     sites.forEach(
         (name, site) ->
             DataFindings.warnings(job, site.data().get()).stream()

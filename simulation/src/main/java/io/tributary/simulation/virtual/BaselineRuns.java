@@ -82,17 +82,12 @@ public final class BaselineRuns {
   private static List<SiteSplit> splits(SimulationOptions options) throws IOException {
     JobSpec job = options.job();
     List<SiteSplit> sites = new ArrayList<>();
-    options
-        .data()
-        .deal(job, options.partition(), options.sites(), options.threadsPerWorker())
+    NamedSites.asked(job, options.deal())
         .forEach(
-            (name, site) -> {
-              if (job.sites() == null || job.sites().contains(name.value())) {
+            (name, site) ->
                 sites.add(
                     SiteSplit.of(
-                        name, job, site.data().get(), () -> SharedMemory.splitSecret(name)));
-              }
-            });
+                        name, job, site.data().get(), () -> SharedMemory.splitSecret(name))));
     return sites;
   }
 

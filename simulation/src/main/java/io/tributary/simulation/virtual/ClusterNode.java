@@ -171,12 +171,8 @@ public final class ClusterNode implements Cluster.Node {
    * Deals the data of a recipe.
    *
    * @param scratch an empty directory that the cluster deletes
+   * @param shared the directory in which the files of {@link Cluster#share} arrive
    */
-  public ClusterNode(byte[] recipe, Path scratch) throws IOException {
-    this(recipe, scratch, scratch);
-  }
-
-  /** The same, with the directory in which the files of {@link Cluster#share} arrive. */
   public ClusterNode(byte[] recipe, Path scratch, Path shared) throws IOException {
     ByteBuffer parts = ByteBuffer.wrap(recipe);
     Head head = Json.MAPPER.readValue(next(parts), Head.class);

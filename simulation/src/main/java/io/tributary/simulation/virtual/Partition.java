@@ -5,6 +5,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -197,10 +198,7 @@ public sealed interface Partition {
    * @throws UserErrorException if there are more sites than the texts allow
    */
   default SortedMap<SiteName, SiteText> deal(List<SourceText> texts, int sites, long seed) {
-    if (sites < 1 || sites > MAX_SITES) {
-      throw new UserErrorException(
-          Kind.USAGE, "--sites is " + sites + " but must be 1 to " + MAX_SITES);
-    }
+    Require.range("--sites", sites, 1, MAX_SITES);
     if (this instanceof ByFile) {
       return FileSites.deal(texts, sites);
     }

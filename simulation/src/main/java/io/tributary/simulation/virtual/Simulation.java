@@ -160,12 +160,7 @@ public final class Simulation {
     if (job.evaluatesOnTest() && options.testDigest() == null) {
       throw UserErrorException.usage("evaluate.on is test: name the test data by --test FILE");
     }
-    SortedMap<SiteName, SimulatedData.Site> sites =
-        NamedSites.asked(
-            job,
-            options
-                .data()
-                .deal(job, options.partition(), options.sites(), options.threadsPerWorker()));
+    SortedMap<SiteName, SimulatedData.Site> sites = NamedSites.asked(job, options.deal());
     SortedMap<SiteName, LocalPlan> plans = VirtualFleet.plans(job, options.data().unit(), sites);
     if (job.masksUpdates() && (options.masks() || Members.hasOneSet(job))) {
       List<String> names = sites.keySet().stream().map(SiteName::value).toList();

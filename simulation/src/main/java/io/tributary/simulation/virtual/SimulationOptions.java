@@ -154,6 +154,11 @@ public record SimulationOptions(
     return Kinds.with(this, "masks", putIn);
   }
 
+  /** Deals the data to the sites. */
+  public SortedMap<SiteName, SimulatedData.Site> deal() {
+    return data.deal(job, partition, sites, threadsPerWorker);
+  }
+
   /** Equal for equal test sets; null without one. */
   String testDigest() throws IOException {
     return test != null ? test.digest() : functions == null ? null : functions.test();

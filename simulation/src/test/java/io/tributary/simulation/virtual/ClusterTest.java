@@ -48,7 +48,7 @@ class ClusterTest {
 
     @Override
     public void open(byte[] recipe) throws IOException {
-      node = new ClusterNode(recipe, Files.createTempDirectory(directory, "node"));
+      node = new ClusterNode(recipe, Files.createTempDirectory(directory, "node"), directory);
     }
 
     @Override

@@ -36,12 +36,18 @@ final class ConversationData extends TextData {
 
   @Override
   RecordExamples byRecord() {
-    return conversations.records(job);
+    return conversations.examples(job);
   }
 
   @Override
   ExampleSource examples() {
-    return conversations.split(job);
+    return conversations.examples(job).split(job.data().heldOutShare(), job.seed());
+  }
+
+  /** The released JSON of a comparison calls these records texts. */
+  @Override
+  public ScoringSet validationSet() {
+    return ScoringSet.OfSequences.of(model, split().examples().heldOut(), super.unit(), false);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.targets.Misfits;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.wire.SiteCheck;

@@ -74,7 +74,7 @@ abstract class SequenceData extends Dataset {
   }
 
   @Override
-  public final ScoringSet validationSet() {
+  public ScoringSet validationSet() {
     return ScoringSet.OfSequences.of(model, split().examples().heldOut(), unit(), isRunningText());
   }
 
