@@ -39,7 +39,7 @@ final class DraftSites {
       Table table, Method method, Optional<ColumnProfile> siteColumn, @Nullable Integer stated) {
     this.table = table;
     this.method = method;
-    int files = new TableRows(table, null, null, null).naturalSites().size();
+    int files = new TableRows(table, null, null, null).naturalSites(false).size();
     // Where both agree, the files name the sites, as they do in a simulation.
     String column =
         siteColumn

@@ -88,8 +88,8 @@ public final class ScenarioRun {
   public Shares deal() throws IOException {
     JobSpec stated = JobFiles.read(job, data::siteCount);
     Require.that(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
-    SimulatedData rows = data.read(stated);
-    return new Shares(stated.name(), Deal.of(resolve(Path.of(""), 1, rows)));
+
+    return new Shares(stated.name(), Deal.of(resolve(Path.of(""), 1, data.read(stated))));
   }
 
   /** Reads the data as running text, for a caller that runs {@link Simulation} itself. */

@@ -101,7 +101,10 @@ public interface SimulatedData {
     /** Bytes are put together for each task; tokens cost too much for that, and are kept. */
     private static Site site(JobSpec job, SiteText text) {
       Supplier<SiteData> data =
-          () -> job.protectsRecords() ? SiteData.ofParagraphs(text.bytes()) : text.data();
+          () ->
+              job.protectsRecords()
+                  ? SiteData.ofParagraphs(text.bytes())
+                  : SiteData.ofText(text.bytes());
       if (job.modelConfig() instanceof TextModelConfig model
           && !model.tokenizer().equals(TextModelConfig.BYTES)) {
         return Site.keeping(text.size(), data.get());

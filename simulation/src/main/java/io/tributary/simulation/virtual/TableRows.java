@@ -23,6 +23,7 @@ import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import io.tributary.training.network.NetworkKind;
 import java.io.IOException;
 import java.io.InputStream;
@@ -69,14 +70,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
     return naturalSites(job.analysis() != null);
   }
 
-  /** The rows of each value of the site column, or of each file. */
-  public SortedMap<String, List<Integer>> naturalSites() {
-    return naturalSites(false);
-  }
-
-  /**
-   * The same, perhaps without the rows that name no site: an analysis leaves out incomplete rows.
-   */
+  /** The same, perhaps without the rows that name no site, which an analysis leaves out. */
   public SortedMap<String, List<Integer>> naturalSites(boolean dropsMissing) {
     IntStream rows = IntStream.range(0, table.rows());
     IntFunction<String> site =
@@ -192,11 +186,8 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
   private NumericSource numbers(JobSpec job) {
     List<String> features = new ArrayList<>(table.names());
     features.remove(siteColumn);
-    if (features.size() < 2) {
-      throw new UserErrorException(
-          UserErrorException.Kind.USAGE,
-          table.source().path() + " needs columns of numbers and a label");
-    }
+    Require.that(
+        features.size() >= 2, table.source().path() + " needs columns of numbers and a label");
     String label = label(job);
     features.removeIf(label::equals);
     return new NumericSource(table.source().path(), label, features.stream().distinct().toList());

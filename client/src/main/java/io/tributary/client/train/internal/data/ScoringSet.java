@@ -16,6 +16,7 @@ import io.tributary.training.scoring.ScoredRecords;
 import io.tributary.training.scoring.ScoringProgress;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -37,9 +38,20 @@ public sealed interface ScoringSet {
 
   List<int[]> records();
 
-  /** Each of these rows or texts as a record. */
+  /** Each of these rows or texts as a record. The list is a view, as there may be millions. */
   static List<int[]> singly(IntStream indices) {
-    return indices.mapToObj(index -> new int[] {index}).toList();
+    int[] all = indices.toArray();
+    return new AbstractList<>() {
+      @Override
+      public int[] get(int record) {
+        return new int[] {all[record]};
+      }
+
+      @Override
+      public int size() {
+        return all.length;
+      }
+    };
   }
 
   static int[] flat(List<int[]> records) {
