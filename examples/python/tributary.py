@@ -839,7 +839,8 @@ class Run:
 
 def _state(job):
     """Returns a job's state for people. To programs, a waiting job is running."""
-    return "waiting" if job.get("state") == "running" and job.get("waitsForSites") else job.get("state", "completed")
+    waits = job.get("waiting") or job.get("waitsForSites")
+    return "waiting" if job.get("state") == "running" and waits else job.get("state", "completed")
 
 
 class Federation:

@@ -39,6 +39,9 @@ class WaitingJobTest extends ExampleFederation {
     run(0, "job submit --job ~job.yaml" + CONFIG);
     await("job list --output json" + CONFIG, "\"sites\":[\"north\",\"south\"]");
     assertWaitingForPeopleAndRunningForPrograms();
+    assertThat(json("job list" + CONFIG).get(0).has("waitsForSites"))
+        .as("it has not stepped aside")
+        .isFalse();
     closeAll();
     assertThat(run(0, "job list" + CONFIG)).containsPattern("patients +suspended");
     assertThat(report("left")).containsPattern("Round 0 of \\d+, suspended");

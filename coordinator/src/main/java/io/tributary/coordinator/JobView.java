@@ -23,8 +23,9 @@ import java.util.Map;
  * @param submittedBy who submitted it; absent if that is not known
  * @param sites the sites that have accepted it; once it has ended, those that took part
  * @param missingSites its other sites, each with the reason; absent if there are none
- * @param waitsForSites true if it waits for sites or for an older job, or has ended for lack of
- *     sites and can be resumed; else absent
+ * @param waitsForSites true if it has stepped aside until its sites are back, or has ended for lack
+ *     of them and can be resumed; else absent
+ * @param waiting true if it has begun but cannot advance, for any reason; else absent
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobView(
@@ -41,7 +42,42 @@ public record JobView(
     String submittedBy,
     List<String> sites,
     Map<String, String> missingSites,
-    Boolean waitsForSites) {
+    Boolean waitsForSites,
+    Boolean waiting) {
+  /** The constructor of release d3dfaffe. */
+  public JobView(
+      String job,
+      String runId,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      String modelDigest,
+      String modelDirectory,
+      String submittedAt,
+      Boolean roundsAtMost,
+      String submittedBy,
+      List<String> sites,
+      Map<String, String> missingSites,
+      Boolean waitsForSites) {
+    this(
+        job,
+        runId,
+        state,
+        reason,
+        round,
+        rounds,
+        modelDigest,
+        modelDirectory,
+        submittedAt,
+        roundsAtMost,
+        submittedBy,
+        sites,
+        missingSites,
+        waitsForSites,
+        null);
+  }
+
   /** A view that says nothing of people and sites. */
   public JobView(
       String job,

@@ -108,6 +108,7 @@ final class JobStatuses {
         view.submittedBy(),
         view.sites(),
         missing.isEmpty() ? null : missing,
+        job.siteWait().cause().isPresent() ? true : null,
         waits ? true : null);
   }
 

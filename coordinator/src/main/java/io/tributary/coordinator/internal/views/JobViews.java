@@ -63,7 +63,9 @@ public final class JobViews {
   /** Returns the state that every view for people shows. To programs, a waiting job is running. */
   public static ShownState state(JobView view) {
     ShownState state = ShownState.of(view.state());
-    boolean waits = Boolean.TRUE.equals(view.waitsForSites());
+    // An older coordinator sends only the second mark.
+    boolean waits =
+        Boolean.TRUE.equals(view.waiting()) || Boolean.TRUE.equals(view.waitsForSites());
     return state == ShownState.RUNNING && waits ? ShownState.WAITING : state;
   }
 
