@@ -288,5 +288,10 @@ class DatasetContractTest {
     assertThat(resumed.warnings())
         .filteredOn(warning -> warning.contains("keeps its sites"))
         .hasSize(format == 1 ? 1 : 0);
+
+    RunOutcome nextOfStudy =
+        new ScenarioRun(scenario, kind.job(here, ""), RunListener.SILENT)
+            .run(begun.out().resolveSibling("next.out"), 1);
+    assertThat(labelsBySite(nextOfStudy.options())).isEqualTo(labelsBySite(begun));
   }
 }

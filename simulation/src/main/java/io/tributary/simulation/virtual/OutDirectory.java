@@ -12,6 +12,7 @@ import io.tributary.common.store.Json;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,9 +91,30 @@ final class OutDirectory {
     return new OutDirectory(path);
   }
 
+  /** A new run of a study follows those that have begun, or its table would mix two partitions. */
   static boolean hasFirstFormat(Path out) throws IOException {
-    Path file = out.resolve(IDENTITY);
-    return Files.exists(file) && read(file).path("format").asInt() == FIRST_FORMAT;
+    if (Files.exists(out.resolve(IDENTITY))) {
+      return read(out.resolve(IDENTITY)).path("format").asInt() == FIRST_FORMAT;
+    }
+    File[] study =
+        out.toString().endsWith(".out")
+            ? out.toAbsolutePath().getParent().toFile().listFiles()
+            : null;
+    for (File other : study == null ? new File[0] : study) {
+      Path file = other.toPath().resolve(IDENTITY);
+      if (Files.exists(file) && dealtEachNumberAsAClass(read(file))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean dealtEachNumberAsAClass(JsonNode run) {
+    return run.path("format").asInt() == FIRST_FORMAT
+        && run.at("/job/objective").asText().equals("regression")
+        && run.at("/job/model").hasNonNull("base")
+        && !run.at("/job/model/base").hasNonNull("vision")
+        && Partition.parse(run.path("--partition").asText()).skewsClasses();
   }
 
   static OptionalInt contextLength(Path out) throws IOException {
