@@ -42,7 +42,16 @@ public final class ColumnEntries {
     int at = entries.indexOf(jobName);
     // Of a table with both t and T, the entry of one is not that of the other.
     boolean twin = at >= 0 && indexOf(jobName) >= 0 && indexOf(keys.get(at)) != indexOf(jobName);
-    return (at < 0 || twin ? withoutEntries : source).column(jobName, isLabel);
+    if (at < 0 || twin) {
+      return withoutEntries.column(jobName, isLabel);
+    }
+    // With all its entries, the source would index them anew for each name that is spelt otherwise.
+    String key = keys.get(at);
+    DataSource own =
+        key.equals(jobName)
+            ? source
+            : Kinds.with(withoutEntries, "columns", Map.of(key, source.columns().get(key)));
+    return own.column(jobName, isLabel);
   }
 
   private boolean statesFormat(String key) {
