@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code simulate --compare} and {@code client compare}. */
 @Timeout(300)
+@Tag("slow")
 class CompareTest extends ExampleFederation {
   private static final String SIMULATE = "simulate --job ~job.yaml --precision float32 --data ";
   private static final String AT_SITE = "client compare patients --config ~north.yaml";
@@ -52,7 +53,6 @@ class CompareTest extends ExampleFederation {
 
   @ParameterizedTest
   @EnumSource(names = {"CLASSES", "ENTITIES", "PLAIN", "CHAT"})
-  @Tag("slow")
   void theFederationScoresAsItsSitesReportedAndASiteAloneAsAFederationOfOne(TinyTask task)
       throws IOException {
     task.write(new Workspace(directory), "");
@@ -73,7 +73,6 @@ class CompareTest extends ExampleFederation {
 
   @ParameterizedTest
   @EnumSource(names = {"ENTITIES", "NUMBERS", "CHAT"})
-  @Tag("slow")
   void theBaselinesOfAPrivateJobOnTextsLearnWithoutNoise(TinyTask task) throws IOException {
     task.write(new Workspace(directory), PRIVATE + ",");
     JsonNode compared = json(SIMULATE + "~sites --compare --out ~run").path("comparison");
@@ -111,7 +110,6 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void theReportDrawsTheTableAndWorkersChangeNothing() throws IOException {
     copy("patients");
     patients("");
@@ -177,7 +175,6 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void aRealSiteComparesWithoutACoordinator() throws Exception {
     federate("patients");
     patients("keep: best");
@@ -202,7 +199,6 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void aPrivateJobIsComparedOnItsDataSetAndSecretSplitAndChangesNothingInTheHome()
       throws Exception {
     federate("patients");
@@ -218,7 +214,6 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void allRunsAreComparedOnTheTestSetToo() throws IOException {
     TinyTask.CLASSES.write(new Workspace(directory), "");
     JsonNode run = json(SIMULATE + "~sites --compare --test ~test.jsonl --out ~run");
@@ -238,7 +233,6 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void aPrivateComparisonUsesEveryRowAndABatchHasEachAtMostOnce() throws IOException {
     copy("patients");
     patients(PRIVATE);
@@ -251,7 +245,6 @@ class CompareTest extends ExampleFederation {
   }
 
   @Test
-  @Tag("slow")
   void aFileThatWasRemovedSinceTheJobIsWarnedOf() throws Exception {
     federate("patients");
     patients("");

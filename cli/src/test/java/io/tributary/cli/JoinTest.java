@@ -237,6 +237,7 @@ class JoinTest {
   }
 
   @Test
+  @Tag("slow")
   void aRealProxyCarriesItWithAndWithoutAPassword() throws Exception {
     for (String site : List.of("open", "locked")) {
       int proxy = LoopbackPort.free();

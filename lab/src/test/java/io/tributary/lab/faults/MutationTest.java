@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The promises bite: each mistake is found within {@value #SCHEDULES} schedules, and by the promise
  * that it breaks. {@link SimulationTest} plays the same seeds without the mistakes.
  */
+@Tag("slow")
 class MutationTest {
   private static final int SCHEDULES = 1_000;
 
@@ -54,13 +55,11 @@ class MutationTest {
   }
 
   @Test
-  @Tag("slow")
   void aFoldBeforeTheCommitIsFound() {
     assertBreaks(Promise.RECEIPT_HAS_ROW, new FoldsBeforeTheCommit());
   }
 
   @Test
-  @Tag("slow")
   void aForgottenUniquenessRuleIsFound() {
     assertBreaks(Promise.FOLDED_ONCE, new ForgetsUniqueness());
   }
@@ -76,7 +75,6 @@ class MutationTest {
   }
 
   @Test
-  @Tag("slow")
   void aSkippedFsyncOfTheOptimizersStateIsFound() {
     assertBreaks(Promise.HEAD_EXISTS, new SkipsTheFsyncOfOptimizerStates());
   }
@@ -149,7 +147,6 @@ class MutationTest {
   }
 
   @Test
-  @Tag("slow")
   void defectsOfMaskedSumsAreFound(@TempDir Path scratch) throws Exception {
     assertChangeBreaks(
         Promise.ONE_SET, scratch, "privacy/SiteMasks", ">= next.round", "> next.round");

@@ -148,6 +148,7 @@ class TrialTest {
   }
 
   @Test
+  @Tag("slow")
   void colludersSlowLearning() throws IOException {
     JobSpec job = Poisoning.job(ROWS, 0, 2, 4);
     try (ScratchDirectory out = ScratchDirectory.in(directory, "pair").unforced()) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * tensor to be what it makes of our flat vector by its own account, and the same bytes as ours.
  */
 @Timeout(300)
+@Tag("slow")
 class NumpyTest {
   private static final Path SCRIPT =
       Path.of("src", "test", "resources", "export", "read_safetensors.py");
