@@ -28,6 +28,5 @@ popd
 
 :run
 if not defined TRIBUTARY_COMMAND set "TRIBUTARY_COMMAND=%~0"
-rem The arguments are expanded only in the second pass of "call", so they are not expanded twice.
-call "%root%cli\target\tributary\bin\tributary.cmd" %%*
-exit /b %errorlevel%
+rem With "call", the arguments would be expanded twice.
+"%root%cli\target\tributary\bin\tributary.cmd" %*
