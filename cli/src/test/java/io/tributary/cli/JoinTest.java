@@ -39,6 +39,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -322,7 +323,16 @@ class JoinTest {
             .findFirst()
             .orElseThrow();
     JoinRequest request =
-        JoinRequest.of(directory.resolve("north"), Path.of("../examples/patients/north.csv"));
+        new JoinRequest(
+            directory.resolve("north"),
+            Path.of("../examples/patients/north.csv"),
+            Map.of(),
+            null,
+            false,
+            null,
+            List.of(),
+            false,
+            false);
     SiteConfig site =
         SiteConfig.read(new SiteJoin(request, JoinListener.SILENT).join(invitation).file());
     assertThat(Link.of(site.coordinator().route(), site.tls()).failure()).isNull();

@@ -7,26 +7,24 @@ import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
-import io.tributary.client.data.TableExamples;
-import io.tributary.client.data.TableReading;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.SiteDatasets;
-import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.Dataset.Review;
+import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.TableConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
-import java.util.stream.IntStream;
 
 /**
  * What a site's table holds and what a job would make of it, for the site's own eyes: the content
@@ -130,10 +128,8 @@ public record TableReport(
               column.missingValues()));
     }
     List<DataProblem> problems = new ArrayList<>();
-    TableExamples examples = null;
-    Integer training = null;
-    Integer heldOut = null;
-    List<String> proposals = List.of();
+    boolean oneClass = site.policy().oneClass();
+    Review review = Review.NONE;
     if (site.data().image() != null && site.data().person() == null) {
       ImageColumns.of(site.data())
           .flatMap(ImageColumns::person)
@@ -155,38 +151,15 @@ public record TableReport(
     } else if (job != null && job.analysis() != null) {
       TableColumns read = new TableColumns(table, null, job.analysis());
       problems.addAll(AnalysisExplanation.problems(site, job, read));
-      proposals = read.proposals();
+      review = new Review(List.of(), read.proposals(), null, null);
     } else if (job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
       problems.addAll(TaskAdmission.privateFindings(site, job, data));
       problems.addAll(DataFindings.ofSharedPersons(SiteDatasets.of(config), job, data));
-      if (job.modelConfig()
-          instanceof TableConfig model) { // why rows are of no use; none makes the site refuse
-        TableReading reading = new TableReading(table, IntStream.range(0, table.rows()), model);
-        reading
-            .problems()
-            .forEach(
-                problem ->
-                    problems.add(
-                        new DataProblem(
-                            Severity.WARNING, problem.file(), problem.line(), problem.message())));
-        problems.addAll(table.decisions().forPrivateJob(model.features(), model.label()));
-        proposals = reading.proposals();
-      }
+      review = Datasets.toReview(job, data, oneClass).map(Dataset::privateReview).orElse(review);
+      problems.addAll(review.problems());
     } else if (job != null) {
-
-      boolean oneClass = site.policy().oneClass();
-      examples = job.data().features() == null ? null : data.examples(job, oneClass, problems::add);
-      if (examples != null) {
-        training = examples.training().count();
-        heldOut = examples.heldOut().count();
-      } else {
-        problems.addAll(DataFindings.of(job, data));
-        DataForJob planned = DataForJob.of(job, data);
-        if (planned.trainingExamples() != null) {
-          training = Math.toIntExact(planned.trainingExamples());
-          heldOut = Math.toIntExact(planned.predictions());
-        }
-      }
+      review = Datasets.toReview(job, data, oneClass).map(Dataset::review).orElse(review);
+      problems.addAll(review.problems());
       String refusal =
           TaskAdmission.check(
                   job,
@@ -206,10 +179,10 @@ public record TableReport(
         table.rows(),
         columns,
         job == null ? null : job.name(),
-        training,
-        heldOut,
+        review.training(),
+        review.heldOut(),
         problems,
-        examples == null ? proposals : examples.reading().proposals(),
+        review.proposals(),
         table.decisions().layouts(),
         table.holdsPictures() ? true : null);
   }

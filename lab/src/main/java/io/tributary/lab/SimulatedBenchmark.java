@@ -2,10 +2,13 @@ package io.tributary.lab;
 
 import io.tributary.cli.Distribution;
 import io.tributary.cli.Verb;
-import io.tributary.cli.simulate.SimulationRequest;
+import io.tributary.cli.simulate.Plays;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.simulation.run.RunListener;
+import io.tributary.simulation.run.Scenario;
+import io.tributary.simulation.run.ScenarioRun;
 import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
@@ -65,19 +68,18 @@ abstract class SimulatedBenchmark extends Verb {
   /** One of them, as the user wants it. */
   final SimulationOptions options(double dropout, Long seed, Path directory) throws IOException {
     Path file = job != null ? job : Distribution.path().resolve("examples/jobs/shakespeare.yaml");
-    return new SimulationRequest(
-            file,
-            data,
-            sites,
-            partition,
-            dropout,
-            seed,
-            rounds,
-            sites,
-            null,
-            workers,
-            ThreadsVariable.read().orElse(1))
-        .resolve(directory);
+    Scenario scenario =
+        new Scenario()
+            .data(data)
+            .builtIn(new Plays())
+            .sites(sites)
+            .partition(partition)
+            .dropout(dropout)
+            .seed(seed)
+            .rounds(rounds)
+            .cohort(sites)
+            .threads(ThreadsVariable.read().orElse(1));
+    return new ScenarioRun(scenario, file, RunListener.SILENT).onRunningText(directory, workers);
   }
 
   /** Runs one to its end; {@code what} it is stands in the error if it fails. */

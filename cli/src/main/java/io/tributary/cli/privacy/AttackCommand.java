@@ -5,7 +5,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.cli.simulate.SimulationRequest;
+import io.tributary.cli.simulate.Plays;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.common.algorithm.AggregationRules;
@@ -30,6 +30,10 @@ import io.tributary.simulation.experiment.LeakExperiment;
 import io.tributary.simulation.experiment.OwnJobs;
 import io.tributary.simulation.experiment.PoisoningExperiment;
 import io.tributary.simulation.experiment.Progress;
+import io.tributary.simulation.run.RunListener;
+import io.tributary.simulation.run.Scenario;
+import io.tributary.simulation.run.ScenarioRun;
+import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.TableRows;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -453,10 +457,7 @@ final class AttackCommand extends Verb {
         corpus.isPresent()
             ? experiment.run(
                 corpus.get(), seed, rounds == null ? 6 : rounds, directory, dataDigest, progress)
-            : experiment.run(
-                new SimulationRequest(job, data, sites, "iid", 0, seed, rounds, sites, sites, 1, 1)
-                    .resolve(directory),
-                progress);
+            : experiment.run(onRunningText(directory), progress);
     JobSpec plain = result.job();
     show(
         result.summary(),
@@ -489,5 +490,11 @@ final class AttackCommand extends Verb {
               "job failed: a round missed its quorum, as when an update beyond update.max-abs is refused. Try a smaller --factor.");
     }
     report.add(result.runs());
+  }
+
+  private SimulationOptions onRunningText(Path directory) throws IOException {
+    Scenario scenario = new Scenario().data(data).builtIn(new Plays()).seed(seed).rounds(rounds);
+    scenario.sites(sites).cohort(sites).quorum(sites);
+    return new ScenarioRun(scenario, job, RunListener.SILENT).onRunningText(directory, 1);
   }
 }

@@ -14,7 +14,7 @@ import java.util.List;
 /**
  * The plays by speaking role. With {@code by-file} they are dealt to sites as the demo deals them.
  */
-final class Plays implements BuiltInTexts {
+public final class Plays implements BuiltInTexts {
   @Override
   public String name() {
     return "plays";

@@ -142,8 +142,7 @@ public final class SiteData {
     return rows == null ? IntStream.range(0, table.rows()) : IntStream.of(rows);
   }
 
-  /** Returns the row at this place among {@link #rows}, counted from 0. */
-  public int row(int place) {
+  private int row(int place) {
     return rows == null ? place : rows[place];
   }
 

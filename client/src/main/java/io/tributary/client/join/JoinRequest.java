@@ -26,21 +26,4 @@ public record JoinRequest(
     @Nullable Integer threads,
     List<TrainerRules> trainers,
     boolean steward,
-    boolean newRoot) {
-  /** A site that asks for no steward, and stays with its root. */
-  public JoinRequest(
-      @Nullable Path directory,
-      @Nullable Path data,
-      Map<String, Object> dataKeys,
-      @Nullable String proxy,
-      boolean postQuantum,
-      @Nullable Integer threads,
-      List<TrainerRules> trainers) {
-    this(directory, data, dataKeys, proxy, postQuantum, threads, trainers, false, false);
-  }
-
-  /** A site with this data, and all defaults. */
-  public static JoinRequest of(Path directory, Path data) {
-    return new JoinRequest(directory, data, Map.of(), null, false, null, List.of());
-  }
-}
+    boolean newRoot) {}

@@ -28,6 +28,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
+import io.tributary.simulation.virtual.DataWarnings;
 import io.tributary.simulation.virtual.ImageRecords;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
@@ -196,7 +197,7 @@ final class ScenarioData {
     }
     TextCorpus corpus = textCorpus();
     SortedMap<String, TextDataset> parts = JobCorpus.texts(job, corpus, scenario.siteColumn);
-    DataWarnings.ofFiles(corpus.warnings(), listener::warning);
+    DataWarnings.tell(corpus.warnings(), listener::warning);
     if (job.readsAnnotations()) {
       parts.forEach((site, own) -> Misfits.of(job, own).requireNone(OneLine.of(site)));
     }
@@ -284,14 +285,11 @@ final class ScenarioData {
             : TestAdvice.inSimulation(
                 () -> JobCorpus.read(job, testSource(path, job), null, listener::warning));
     ScoringSet records = Datasets.of(job, test).testSet(name, listener::warning);
-    TestOverlap.of(job, test, options.data())
-        .map(
-            found ->
-                name
-                    + ": "
-                    + found
-                    + ", so its scores may be too good: test on records that no site has")
-        .ifPresent(listener::warning);
+    String advice = ", so its scores may be too good: test on records that no site has";
+    options
+        .data()
+        .overlap(job, test)
+        .ifPresent(found -> listener.warning(name + ": " + found + advice));
     return new TestSet(records, path);
   }
 
@@ -352,7 +350,7 @@ final class ScenarioData {
             texts.size()
                 - (int)
                     texts.stream().map(text -> ByteBuffer.wrap(text.bytes())).distinct().count()));
-    DataWarnings.ofFiles(problems, listener::warning);
+    DataWarnings.tell(problems, listener::warning);
     return texts;
   }
 

@@ -14,7 +14,9 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.BaselineRuns;
 import io.tributary.simulation.virtual.Cluster;
+import io.tributary.simulation.virtual.DataWarnings;
 import io.tributary.simulation.virtual.Deal;
+import io.tributary.simulation.virtual.FittedContext;
 import io.tributary.simulation.virtual.Liars;
 import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.simulation.virtual.Partition;
@@ -26,7 +28,6 @@ import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.SimulationRules;
 import io.tributary.simulation.virtual.TableRows;
 import io.tributary.simulation.virtual.TestSet;
-import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
@@ -135,8 +136,8 @@ public final class ScenarioRun {
                     Optional.ofNullable(scenario.initialWeights)
                         .map(weights -> new ModelDirectory(weights).description().config())),
             name -> JobReader.of(out.resolve("coordinator")).spec(name));
-    if (rows instanceof TextRecords texts) {
-      rows = texts.forRun(stated, partition, out, this::warn);
+    if (rows != null) {
+      rows = rows.forRun(stated, partition, out, this::warn);
     }
     if (stated.sites() != null) {
       Require.range("--sites", sites, 1, Partition.MAX_SITES);
@@ -147,9 +148,8 @@ public final class ScenarioRun {
                   .toList();
       stated = NamedSites.among(stated, names, this::warn);
     }
-    if (rows instanceof TextRecords texts && FittedContext.applies(stated, job)) {
-      stated =
-          FittedContext.of(stated, texts, workers == null ? 1 : workers, out, listener::warning);
+    if (rows != null && FittedContext.applies(stated, job)) {
+      stated = rows.fitContext(stated, workers == null ? 1 : workers, out, listener::warning);
     }
     JobSpec fitted =
         SimulationRules.fit(
@@ -207,7 +207,7 @@ public final class ScenarioRun {
       Workers.requireRoom(options.job(), options.workers());
     }
 
-    DataWarnings.ofSites(options, listener::warning);
+    DataWarnings.tell(options.data().warnings(options), listener::warning);
 
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster);

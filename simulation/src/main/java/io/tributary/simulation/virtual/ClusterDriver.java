@@ -72,13 +72,8 @@ final class ClusterDriver implements RemoteSum {
     } else if (options.job().algorithm() != null || options.job().keepsStateAtSites()) {
       why =
           "a cluster keeps no state for sites and only adds their updates: leave out algorithm, model.personal and the encodings int8 and top-k";
-    } else if (options.data() instanceof TrainerProcesses) {
-      why =
-          "a cluster starts no trainer in another language: take a model of Tributary's, or --network";
-    } else if (options.data() instanceof TableRows rows
-        && (rows.table().source().database() != null || rows.table().holdsPictures())) {
-      why =
-          "a cluster reads neither a database nor images for a network from scratch: give it a file with a table";
+    } else if (options.data().objectionToCluster().isPresent()) {
+      why = options.data().objectionToCluster().orElseThrow();
     } else if (options.job().protectsRecords()) {
       why =
           "a cluster trains a lost update again, and the secret noise of privacy.protect record"

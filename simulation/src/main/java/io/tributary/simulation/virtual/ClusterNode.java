@@ -1,27 +1,16 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.SharedMemory;
-import io.tributary.client.data.DataFiles;
-import io.tributary.client.data.DataLimits;
-import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.data.Table;
-import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.TextDatasets;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
-import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.Counted;
 import io.tributary.common.algorithm.FixedPointSum;
 import io.tributary.common.algorithm.UpdateTiles;
-import io.tributary.common.config.BoundedFile;
-import io.tributary.common.config.ConfigReader;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
@@ -31,21 +20,17 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
 import io.tributary.training.engine.Precision;
-import io.tributary.training.network.NetworkKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
@@ -55,7 +40,7 @@ import java.util.function.LongSupplier;
  * any executor can take any site, and keeps one training engine for each task that runs at a time.
  */
 public final class ClusterNode implements Cluster.Node {
-  private static final int MAX_RECIPE_BYTES = 1 << 30;
+  static final int MAX_RECIPE_BYTES = 1 << 30;
 
   /** A recipe is this, and then its texts or a table's files; a network's file comes last. */
   record Head(
@@ -65,12 +50,7 @@ public final class ClusterNode implements Cluster.Node {
       int threads,
       Precision precision,
       List<String> names,
-      String table,
-      String siteColumn,
-      NetworkKind network,
-      boolean textRecords,
-      boolean byTenths,
-      String images) {}
+      Parcel data) {}
 
   /** How a site's work ended; one of refusal, digest and evaluation is there. */
   record Report(
@@ -93,50 +73,17 @@ public final class ClusterNode implements Cluster.Node {
   /** All that a node needs but a base model and images: nodes share no disk with the driver. */
   static byte[] recipe(SimulationOptions options) throws IOException {
     List<SourceText> files = new ArrayList<>();
-    TableRows rows = options.data() instanceof TableRows table ? table : null;
-    String source = null;
-    if (options.data() instanceof TextRecords texts) {
-      files.addAll(texts.serialized());
-    } else if (options.data() instanceof ImageRecords images) {
-      images.parts().keySet().forEach(name -> files.add(new SourceText(name, new byte[0])));
-    } else if (rows == null) {
-      files.addAll(((SimulatedData.Texts) options.data()).texts());
-    } else {
-      Path path = Path.of(rows.table().source().path()).toAbsolutePath().normalize();
-      for (Path file : DataFiles.at(path)) {
-        files.add(
-            new SourceText(
-                "data/" + path.getParent().relativize(file),
-                BoundedFile.read(file, MAX_RECIPE_BYTES)));
-      }
-      if (rows.network() != null) {
-        files.add(
-            new SourceText(
-                "network/" + rows.network().path().getFileName(),
-                Files.readAllBytes(rows.network().path())));
-      }
-      source =
-          ConfigReader.toYaml(
-              Kinds.with(rows.table().source(), "path", "data/" + path.getFileName()));
-    }
-    files.add(
-        0,
-        new SourceText(
-            "",
-            Json.MAPPER.writeValueAsBytes(
-                new Head(
-                    new String(options.job().toJson(), StandardCharsets.UTF_8),
-                    options.partition().toString(),
-                    options.sites(),
-                    options.threadsPerWorker(),
-                    options.products(),
-                    files.stream().map(SourceText::name).toList(),
-                    source,
-                    rows == null ? null : rows.siteColumn(),
-                    rows == null || rows.network() == null ? null : rows.kind(),
-                    options.data() instanceof TextRecords,
-                    options.data().dealsTextsByTenths(),
-                    options.data() instanceof ImageRecords images ? archiveName(images) : null))));
+    Parcel data = options.data().pack(files);
+    Head head =
+        new Head(
+            new String(options.job().toJson(), StandardCharsets.UTF_8),
+            options.partition().toString(),
+            options.sites(),
+            options.threadsPerWorker(),
+            options.products(),
+            files.stream().map(SourceText::name).toList(),
+            data);
+    files.add(0, new SourceText("", Json.MAPPER.writeValueAsBytes(head)));
     long bytes = files.stream().mapToLong(file -> Integer.BYTES + file.bytes().length).sum();
     if (bytes > MAX_RECIPE_BYTES) {
       throw UserErrorException.usage(
@@ -146,19 +93,6 @@ public final class ClusterNode implements Cluster.Node {
     ByteBuffer recipe = ByteBuffer.allocate((int) bytes);
     files.forEach(file -> recipe.putInt(file.bytes().length).put(file.bytes()));
     return recipe.array();
-  }
-
-  private static String archiveName(ImageRecords images) {
-    return images.digest() + ".images";
-  }
-
-  /**
-   * Writes the images, which may be too many for a recipe, into one file for {@link Cluster#share}.
-   */
-  static Path pack(ImageRecords images, Path directory) throws IOException {
-    Path archive = directory.resolve(archiveName(images));
-    SiteImages.pack(images.parts().values(), archive);
-    return archive;
   }
 
   private static byte[] next(ByteBuffer recipe) {
@@ -176,45 +110,7 @@ public final class ClusterNode implements Cluster.Node {
   public ClusterNode(byte[] recipe, Path scratch, Path shared) throws IOException {
     ByteBuffer parts = ByteBuffer.wrap(recipe);
     Head head = Json.MAPPER.readValue(next(parts), Head.class);
-    SimulatedData data;
-    if (head.images() != null) {
-      Iterator<SiteImages> unpacked =
-          SiteImages.unpack(
-                  shared.resolve(head.images()), Files.createDirectories(scratch.resolve("images")))
-              .iterator();
-      SortedMap<String, SiteImages> images = new TreeMap<>();
-      head.names().forEach(name -> images.put(name, unpacked.next()));
-      data = new ImageRecords(images);
-    } else if (head.textRecords()) {
-      SortedMap<String, TextDataset> texts = new TreeMap<>();
-      for (String name : head.names()) {
-        texts.put(name, TextDatasets.deserialize(next(parts)));
-      }
-      data = new TextRecords(texts, head.byTenths());
-    } else if (head.table() == null) {
-      data =
-          new SimulatedData.Texts(
-              head.names().stream().map(name -> new SourceText(name, next(parts))).toList());
-    } else {
-      Path last = null;
-      for (String name : head.names()) {
-        Files.createDirectories(scratch.resolve(name).getParent());
-        last = Files.write(scratch.resolve(name), next(parts));
-      }
-      DataSource source =
-          ConfigReader.readYamlText(
-              head.table().getBytes(StandardCharsets.UTF_8),
-              DataSource.class,
-              "the driver's table");
-      data =
-          new TableRows(
-              Table.read(
-                  Kinds.with(source, "path", scratch.resolve(source.path()).toString()),
-                  DataLimits.standard()),
-              head.siteColumn(),
-              head.network() == null ? null : ProgramFile.of(last),
-              head.network());
-    }
+    SimulatedData data = head.data().unpack(head.names(), () -> next(parts), scratch, shared);
     this.job = JobSpec.fromJson(head.job().getBytes(StandardCharsets.UTF_8));
     if (job.model().base() != null) {
       BaseFiles.offer(job.model().base().in(shared));

@@ -1,13 +1,8 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.train.internal.data.Dataset;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.client.train.internal.data.LabelClass;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.tls.SiteName;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,92 +22,32 @@ public record Deal(
   private static final int MOST_CLASSES = 100;
   private static final int MOST_CELLS = 1_000_000;
 
+  /** All classes with their sizes, and how much each site has of a class, by its index. */
+  public record Counts(
+      List<String> classes, List<Integer> sizes, Map<SiteName, Map<Integer, Integer>> sites) {}
+
   /** Deals as the simulation of these options does. */
   public static Deal of(SimulationOptions options) {
-    JobSpec job = options.job();
+    Counts all = options.data().count(options.job(), options.partition(), options.sites());
+    int most = Math.min(MOST_CLASSES, MOST_CELLS / options.sites());
+    List<Integer> largest =
+        IntStream.range(0, all.classes().size())
+            .boxed()
+            .sorted(Comparator.comparing(c -> -all.sizes().get(c)))
+            .limit(most)
+            .sorted()
+            .toList();
+    List<String> names = new ArrayList<>(largest.stream().map(all.classes()::get).toList());
+    if (all.classes().size() > most) {
+      names.add("(" + (all.classes().size() - most) + " others)");
+    }
     SortedMap<String, List<Integer>> sites = new TreeMap<>();
-    Columns columns;
-    if (options.data() instanceof SimulatedRecords records) {
-      Dataset all = Datasets.of(job, records.all());
-      List<LabelClass> classes =
-          records.classes(job, all, IntStream.range(0, all.count())).stream()
-              .filter(each -> !each.records().isEmpty())
-              .toList();
-      columns =
-          new Columns(
-              classes.stream().map(each -> each.name().get()).toList(),
-              classes.stream().map(each -> each.records().size()).toList(),
-              options.sites());
-      sites.putAll(
-          columns.count(
-              classes,
-              all.count(),
-              records.shares(job, all, options.partition(), options.sites())));
-    } else {
-      List<SourceText> texts = ((SimulatedData.Texts) options.data()).texts();
-      columns =
-          new Columns(
-              texts.stream().map(SourceText::name).toList(),
-              texts.stream().map(text -> text.bytes().length).toList(),
-              options.sites());
-      options
-          .partition()
-          .deal(texts, options.sites(), job.seed())
-          .forEach(
-              (SiteName site, SiteText own) -> {
-                int[] counts = new int[columns.names.size()];
-                own.slices().forEach(slice -> counts[columns.of[slice.source()]] += slice.size());
-                sites.put(site.value(), IntStream.of(counts).boxed().toList());
-              });
+    for (var site : all.sites().entrySet()) {
+      int[] row = new int[names.size()];
+      site.getValue().forEach((c, n) -> row[largest.contains(c) ? largest.indexOf(c) : most] += n);
+      sites.put(site.getKey().value(), IntStream.of(row).boxed().toList());
     }
-    return new Deal(options.partition().toString(), options.data().unit(), columns.names, sites);
-  }
-
-  /** Which column a class is counted in. */
-  private static final class Columns {
-    private final List<String> names = new ArrayList<>();
-    private final int[] of;
-
-    Columns(List<String> classes, List<Integer> sizes, int sites) {
-      int most = Math.min(MOST_CLASSES, MOST_CELLS / sites);
-      of = new int[classes.size()];
-      Arrays.fill(of, most);
-      IntStream.range(0, of.length)
-          .boxed()
-          .sorted(Comparator.comparing(c -> -sizes.get(c)))
-          .limit(most)
-          .sorted()
-          .forEachOrdered(
-              c -> {
-                of[c] = names.size();
-                names.add(classes.get(c));
-              });
-      if (of.length > most) {
-        names.add("(" + (of.length - most) + " others)");
-      }
-    }
-
-    /** How many of its rows each site has in each column. */
-    Map<String, List<Integer>> count(
-        List<LabelClass> classes, int rows, Map<SiteName, int[]> shares) {
-      Map<String, List<Integer>> sites = new TreeMap<>();
-      int[] classOf = new int[rows];
-      Arrays.fill(classOf, -1); // a row that the job cannot use
-      for (int c = 0; c < classes.size(); c++) {
-        for (int row : classes.get(c).records()) {
-          classOf[row] = c;
-        }
-      }
-      shares.forEach(
-          (site, own) -> {
-            int[] counts = new int[names.size()];
-            IntStream.of(own)
-                .filter(row -> classOf[row] >= 0)
-                .forEach(row -> counts[of[classOf[row]]]++);
-            sites.put(site.value(), IntStream.of(counts).boxed().toList());
-          });
-      return sites;
-    }
+    return new Deal(options.partition().toString(), options.data().unit(), names, sites);
   }
 
   /** The deal in one line. */

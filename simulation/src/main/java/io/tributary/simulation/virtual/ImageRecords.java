@@ -5,7 +5,9 @@ import io.tributary.client.data.SiteImages;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.usage.Require;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
 import java.util.SortedMap;
@@ -39,6 +41,19 @@ public record ImageRecords(SortedMap<String, SiteImages> parts) implements Simul
         sites <= groups,
         "--sites is %d but the images are of only %d patients or files: lower --sites or give more by --data"
             .formatted(sites, groups));
+  }
+
+  @Override
+  public Parcel pack(List<SourceText> files) {
+    parts.keySet().forEach(name -> files.add(new SourceText(name, new byte[0])));
+    return new Parcel(Parcel.Form.IMAGES, digest() + ".images", null, null);
+  }
+
+  @Override
+  public void share(Cluster cluster, Path scratch) throws IOException {
+    Path archive = scratch.resolve(digest() + ".images");
+    SiteImages.pack(parts.values(), archive);
+    cluster.share(archive);
   }
 
   @Override

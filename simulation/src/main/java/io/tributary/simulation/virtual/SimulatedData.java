@@ -1,5 +1,6 @@
 package io.tributary.simulation.virtual;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
@@ -9,9 +10,14 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingEngine;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -46,6 +52,45 @@ public interface SimulatedData {
    * @throws UserErrorException if there is too little for so many
    */
   SortedMap<SiteName, Site> deal(JobSpec job, Partition partition, int sites, int threads);
+
+  /** Returns the data as the run in this directory deals it. */
+  default SimulatedData forRun(JobSpec job, Partition partition, Path out, Consumer<String> warn)
+      throws IOException {
+    return this;
+  }
+
+  /** Returns the job with a context that is long enough for the records. */
+  default JobSpec fitContext(JobSpec job, int workers, Path out, Consumer<String> warnings)
+      throws IOException {
+    return job;
+  }
+
+  /** Counts by class what {@link #deal} gives to each site. */
+  default Deal.Counts count(JobSpec job, Partition partition, int sites) {
+    throw new IllegalStateException("only the sites know their classes");
+  }
+
+  /** Lists what {@code client data} would warn of at the sites. */
+  default List<DataProblem> warnings(SimulationOptions options) {
+    return List.of();
+  }
+
+  /** Says how much of a test set the sites have too. */
+  default Optional<String> overlap(JobSpec job, SiteData test) {
+    throw new IllegalStateException("only the sites know their records");
+  }
+
+  default Optional<String> objectionToCluster() {
+    return Optional.empty();
+  }
+
+  /** Adds the files that a cluster's nodes need, and returns what reads them there. */
+  default Parcel pack(List<SourceText> files) throws IOException {
+    throw new IllegalStateException("only the sites have their data");
+  }
+
+  /** Sends what is too large for {@link #pack}, by way of a directory that outlasts the run. */
+  default void share(Cluster cluster, Path scratch) throws IOException {}
 
   /** What sizes count, for people. */
   String unit();
@@ -110,6 +155,38 @@ public interface SimulatedData {
         return Site.keeping(text.size(), data.get());
       }
       return Site.of(text.size(), data);
+    }
+
+    @Override
+    public Deal.Counts count(JobSpec job, Partition partition, int sites) {
+      Map<SiteName, Map<Integer, Integer>> bytes = new HashMap<>();
+      for (var site : partition.deal(texts, sites, job.seed()).entrySet()) {
+        Map<Integer, Integer> own = new HashMap<>();
+        site.getValue()
+            .slices()
+            .forEach(each -> own.merge(each.source(), each.size(), Integer::sum));
+        bytes.put(site.getKey(), own);
+      }
+      return new Deal.Counts(
+          texts.stream().map(SourceText::name).toList(),
+          texts.stream().map(text -> text.bytes().length).toList(),
+          bytes);
+    }
+
+    @Override
+    public List<DataProblem> warnings(SimulationOptions options) {
+      return options.job().protectsRecords() ? DataWarnings.ofSites(options, List.of()) : List.of();
+    }
+
+    @Override
+    public Optional<String> overlap(JobSpec job, SiteData test) {
+      return TestOverlap.ofRunningText(test.texts().bytes(), texts);
+    }
+
+    @Override
+    public Parcel pack(List<SourceText> files) {
+      files.addAll(texts);
+      return new Parcel(Parcel.Form.RUNNING_TEXT, "", null, null);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tributary.simulation.virtual;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
@@ -7,10 +8,13 @@ import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -45,6 +49,38 @@ public interface SimulatedRecords extends SimulatedData {
     shares(job, all, partition, sites)
         .forEach((name, own) -> dealt.put(name, Site.keeping(own.length, all.select(own))));
     return dealt;
+  }
+
+  @Override
+  default Deal.Counts count(JobSpec job, Partition partition, int sites) {
+    Dataset all = Datasets.of(job, all());
+    Deal.Counts counts = new Deal.Counts(new ArrayList<>(), new ArrayList<>(), new HashMap<>());
+    int[] classOf = new int[all.count()];
+    Arrays.fill(classOf, -1); // a record that the job cannot use
+    for (LabelClass each : classes(job, all, IntStream.range(0, all.count()))) {
+      if (!each.records().isEmpty()) {
+        each.records().forEach(record -> classOf[record] = counts.classes().size());
+        counts.classes().add(each.name().get());
+        counts.sizes().add(each.records().size());
+      }
+    }
+    for (var site : shares(job, all, partition, sites).entrySet()) {
+      Map<Integer, Integer> own = new HashMap<>();
+      IntStream.of(site.getValue()).forEach(record -> own.merge(classOf[record], 1, Integer::sum));
+      own.remove(-1);
+      counts.sites().put(site.getKey(), own);
+    }
+    return counts;
+  }
+
+  @Override
+  default List<DataProblem> warnings(SimulationOptions options) {
+    return DataWarnings.ofSites(options, List.of());
+  }
+
+  @Override
+  default Optional<String> overlap(JobSpec job, SiteData test) {
+    return TestOverlap.of(Datasets.of(job, test), Datasets.of(job, all()));
   }
 
   /** Returns each site's records, ascending. A group goes by the class of its first record. */

@@ -52,7 +52,6 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -95,7 +94,6 @@ public final class Simulation {
   private final JobSpec job;
   private final Optional<Cluster> cluster;
   private Optional<ClusterDriver> driver = Optional.empty();
-  private ScratchDirectory forCluster; // null unless images were sent to a cluster
   private final long startNanos = System.nanoTime();
   private final List<RoundLine> lines = new ArrayList<>();
   private final BestRound best;
@@ -136,23 +134,13 @@ public final class Simulation {
       throws IOException {
     cluster.ifPresent(any -> ClusterDriver.requireFit(options));
     try {
-      return new Simulation(options, audience, cluster).runAndTidy();
+      return new Simulation(options, audience, cluster).run();
     } catch (UncheckedIOException e) {
       throw UserErrorException.failed(
           OneLine.of(e.getCause()) + ". With --out, the same command goes on when that is mended",
           e);
     } finally {
       cluster.ifPresent(Cluster::close);
-    }
-  }
-
-  private SimulationResult runAndTidy() throws IOException {
-    try {
-      return run();
-    } finally {
-      if (forCluster != null) {
-        forCluster.close();
-      }
     }
   }
 
@@ -194,8 +182,24 @@ public final class Simulation {
       if (known.isEmpty() && options.initialWeights() != null) {
         ImportedModels.of(home.path()).take(new ModelDirectory(options.initialWeights()));
       }
-      return federate(sites, plans, out, home, ledger, tables);
+      try (ScratchDirectory sent = cluster.isEmpty() ? null : ScratchDirectory.create("cluster")) {
+        driver = cluster.map(nodes -> open(nodes, sent.path(), plans));
+        return federate(sites, plans, out, home, ledger, tables);
+      }
     }
+  }
+
+  private ClusterDriver open(Cluster nodes, Path scratch, SortedMap<SiteName, LocalPlan> plans) {
+    try {
+      nodes.open(ClusterNode.recipe(options));
+      if (job.model().base() != null) {
+        nodes.share(BaseFiles.locate(job.model().base()));
+      }
+      options.data().share(nodes, scratch);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return new ClusterDriver(nodes, job, plans, audience);
   }
 
   private SimulationResult federate(
@@ -206,21 +210,6 @@ public final class Simulation {
       Ledger ledger,
       RoundTables tables)
       throws IOException {
-    if (cluster.isPresent()) {
-      try {
-        cluster.get().open(ClusterNode.recipe(options));
-        if (job.model().base() != null) {
-          cluster.get().share(BaseFiles.locate(job.model().base()));
-        }
-        if (options.data() instanceof ImageRecords images) {
-          forCluster = ScratchDirectory.create("images");
-          cluster.get().share(ClusterNode.pack(images, forCluster.path()));
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      driver = Optional.of(new ClusterDriver(cluster.get(), job, plans, audience));
-    }
     Time time = new Time();
     TlsMaterial receipts = receiptKey(out);
     long held = Runtime.getRuntime().maxMemory() / HELD_HEAP_SHARE;
@@ -432,13 +421,5 @@ public final class Simulation {
         lines,
         last == null ? null : last.heldOut().scores(),
         best.remark(completed));
-  }
-
-  /**
-   * The context length of the simulation that has begun in a directory, if one has; 0 if its job
-   * states none.
-   */
-  public static OptionalInt contextLengthIn(Path out) throws IOException {
-    return OutDirectory.contextLength(out);
   }
 }

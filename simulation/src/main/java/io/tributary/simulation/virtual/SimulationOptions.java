@@ -2,11 +2,9 @@ package io.tributary.simulation.virtual;
 
 import static io.tributary.common.config.UserErrorException.usage;
 
-import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.engine.Precision;
 import java.io.IOException;
@@ -51,41 +49,6 @@ public record SimulationOptions(
     boolean keepSpools,
     String precision,
     ServerFunctions functions) {
-  /** With the precision that suits the processor. */
-  public SimulationOptions(
-      JobSpec job,
-      SimulatedData data,
-      String dataName,
-      int sites,
-      Partition partition,
-      double dropout,
-      int workers,
-      int threadsPerWorker,
-      Path out,
-      Liars liars,
-      boolean masks,
-      Path initialWeights,
-      TestSet test,
-      boolean keepSpools) {
-    this(
-        job,
-        data,
-        dataName,
-        sites,
-        partition,
-        dropout,
-        workers,
-        threadsPerWorker,
-        out,
-        liars,
-        masks,
-        initialWeights,
-        test,
-        keepSpools,
-        Precision.AUTO.toString(),
-        null);
-  }
-
   /**
    * Sites that have their data, on one worker; the name tells one simulation's data from another's.
    */
@@ -105,7 +68,9 @@ public record SimulationOptions(
         false,
         null,
         null,
-        false);
+        false,
+        Precision.AUTO.toString(),
+        null);
   }
 
   /** Most workers. */
@@ -114,19 +79,10 @@ public record SimulationOptions(
   /** Checks the bounds. */
   public SimulationOptions {
     job = NamedSites.withoutDataset(job);
-    try {
-      Precision unusedButChecked = Precision.of("--precision", precision);
-    } catch (IllegalArgumentException e) {
-      throw new UserErrorException(Kind.USAGE, e.getMessage(), e);
-    }
-    if (workers < 1 || workers > MAX_WORKERS) {
-      throw new UserErrorException(
-          Kind.USAGE, "--workers is " + workers + " but must be 1 to " + MAX_WORKERS);
-    }
-    if (threadsPerWorker < 1) {
-      throw new UserErrorException(
-          Kind.USAGE, "--threads is " + threadsPerWorker + " but must be at least 1");
-    }
+    Precision unusedButChecked = Require.checked(() -> Precision.of("--precision", precision));
+    Require.range("--workers", workers, 1, MAX_WORKERS);
+    Require.that(
+        threadsPerWorker >= 1, "--threads is " + threadsPerWorker + " but must be at least 1");
     if (liars.sites() > 0 && job.protectsRecords()) {
       throw usage(
           "--attackers cannot be simulated in a job with privacy.protect: record: leave one of them"
@@ -139,19 +95,10 @@ public record SimulationOptions(
       throw usage(
           "--masks does not go with evaluate.on: test: sites give their keys in their first evaluation. Leave out --masks; the model is the same");
     }
-    if (liars.sites() > sites) {
-      throw new UserErrorException(
-          Kind.USAGE,
-          "--attackers is "
-              + liars.sites()
-              + " but must be 0 to the number of sites, which is "
-              + sites);
-    }
-  }
-
-  /** The same with the masks put in, or left out. */
-  public SimulationOptions withMasks(boolean putIn) {
-    return Kinds.with(this, "masks", putIn);
+    Require.that(
+        liars.sites() <= sites,
+        "--attackers is %s but must be 0 to the number of sites, which is %s"
+            .formatted(liars.sites(), sites));
   }
 
   /** Deals the data to the sites. */

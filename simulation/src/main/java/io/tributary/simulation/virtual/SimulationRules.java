@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.usage.Require;
 import java.util.Locale;
 
 /**
@@ -39,9 +40,7 @@ public final class SimulationRules {
     if (!(dropout >= 0 && dropout < 1)) {
       throw usage("--dropout is " + dropout + " but must be at least 0 and below 1");
     }
-    if (sites < 1 || sites > Partition.MAX_SITES) {
-      throw usage("--sites is " + sites + " but must be 1 to " + Partition.MAX_SITES);
-    }
+    Require.range("--sites", sites, 1, Partition.MAX_SITES);
     if (job.sites() != null) {
       sites = Math.min(sites, job.sites().size());
     }

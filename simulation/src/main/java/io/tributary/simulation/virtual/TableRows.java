@@ -1,12 +1,14 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.NumericSource;
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.train.LocalTrainer;
@@ -15,6 +17,7 @@ import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.LabelClass;
+import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
@@ -35,6 +38,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -208,6 +212,46 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
     LocalTrainer trainer =
         new NetworkTrainer(network, kind, NumericTable.of(table, rows, numbers(job)), threads);
     return new Site(rows.length, engine -> trainer);
+  }
+
+  /** The whole table's warnings are told when it is dealt, and hold for any drawn share. */
+  @Override
+  public List<DataProblem> warnings(SimulationOptions options) {
+    boolean dpSgd = options.job().protectsRecords();
+    List<DataProblem> problems = new ArrayList<>();
+    if (options.job().modelConfig() instanceof TableConfig model
+        && (dpSgd || options.partition() instanceof Partition.ByFile)) {
+      if (dpSgd) {
+        problems.addAll(table.decisions().forPrivateJob(model.features(), model.label()));
+      }
+      TableReading whole = new TableReading(table, IntStream.range(0, table.rows()), model);
+      problems.addAll(DataWarnings.ofSites(options, whole.problems()));
+    }
+    return problems;
+  }
+
+  @Override
+  public Optional<String> objectionToCluster() {
+    return table.source().database() != null || table.holdsPictures()
+        ? Optional.of(
+            "a cluster reads neither a database nor images for a network from scratch: give it a file with a table")
+        : Optional.empty();
+  }
+
+  @Override
+  public Parcel pack(List<SourceText> files) throws IOException {
+    Path path = Path.of(table.source().path()).toAbsolutePath().normalize();
+    for (Path file : DataFiles.at(path)) {
+      byte[] bytes = BoundedFile.read(file, ClusterNode.MAX_RECIPE_BYTES);
+      files.add(new SourceText("data/" + path.getParent().relativize(file), bytes));
+    }
+    if (network != null) {
+      Path file = network.path();
+      files.add(new SourceText("network/" + file.getFileName(), Files.readAllBytes(file)));
+    }
+    DataSource sent = Kinds.with(table.source(), "path", "data/" + path.getFileName());
+    return new Parcel(
+        Parcel.Form.TABLE, ConfigReader.toYaml(sent), siteColumn, network == null ? null : kind);
   }
 
   @Override

@@ -32,10 +32,8 @@ import java.util.stream.IntStream;
  */
 public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsTextsByTenths)
     implements SimulatedRecords {
-  /**
-   * Returns the texts as the run in this directory deals them. Earlier releases made a class of
-   * each number, and a run that they began must keep its sites.
-   */
+  /** Earlier releases made a class of each number, and a run that they began keeps its sites. */
+  @Override
   public TextRecords forRun(JobSpec job, Partition partition, Path out, Consumer<String> warnings)
       throws IOException {
     if (job.objective() != Objective.REGRESSION || !partition.skewsClasses()) {
@@ -48,6 +46,12 @@ public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsTex
               .formatted(out, partition));
     }
     return new TextRecords(parts, !earlier);
+  }
+
+  @Override
+  public JobSpec fitContext(JobSpec job, int workers, Path out, Consumer<String> warnings)
+      throws IOException {
+    return FittedContext.of(job, this, workers, out, warnings);
   }
 
   @Override
@@ -99,8 +103,14 @@ public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsTex
             .formatted(partition));
   }
 
-  /** The parts as bytes, for the nodes of a cluster. */
-  List<SourceText> serialized() throws IOException {
+  @Override
+  public Parcel pack(List<SourceText> files) throws IOException {
+    files.addAll(serialized());
+    Parcel.Form form = dealsTextsByTenths ? Parcel.Form.TEXTS_BY_TENTHS : Parcel.Form.TEXTS;
+    return new Parcel(form, "", null, null);
+  }
+
+  private List<SourceText> serialized() throws IOException {
     List<SourceText> all = new ArrayList<>();
     for (Map.Entry<String, TextDataset> part : parts.entrySet()) {
       all.add(new SourceText(part.getKey(), TextDatasets.serialize(part.getValue())));

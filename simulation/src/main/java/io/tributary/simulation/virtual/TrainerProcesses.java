@@ -22,6 +22,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -88,6 +89,12 @@ public final class TrainerProcesses implements SimulatedData, AutoCloseable {
           dealt.put(name, new Site(rows == null ? 1 : rows.length, engine -> trainer));
         });
     return dealt;
+  }
+
+  @Override
+  public Optional<String> objectionToCluster() {
+    return Optional.of(
+        "a cluster starts no trainer in another language: take a model of Tributary's, or --network");
   }
 
   @Override

@@ -57,7 +57,9 @@ class AttackedSimulationTest {
             false,
             null,
             null,
-            false);
+            false,
+            "auto",
+            null);
     Path out = directory.resolve(rules.rule() + "-" + liars.sites());
     return Simulation.run(
         Kinds.with(

@@ -116,7 +116,9 @@ class ClusterTest {
             false,
             null,
             null,
-            false),
+            false,
+            "auto",
+            null),
         SimulationListener.SILENT,
         Optional.ofNullable(cluster));
   }

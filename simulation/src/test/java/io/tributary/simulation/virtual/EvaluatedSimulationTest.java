@@ -93,7 +93,9 @@ evaluate: {every: 2, on: test}
         false,
         null,
         testSet(TEST),
-        false);
+        false,
+        "auto",
+        null);
   }
 
   private SimulationResult run(String job, String out) throws IOException {
@@ -207,7 +209,8 @@ evaluate: {every: 2, on: test}
     assertThat(
             judged(
                 Simulation.run(
-                    options(job, "iid", 1, "out").withMasks(true), SimulationListener.SILENT)))
+                    Kinds.with(options(job, "iid", 1, "out"), "masks", true),
+                    SimulationListener.SILENT)))
         .containsExactly(0, 2, 3);
   }
 
@@ -216,7 +219,9 @@ evaluate: {every: 2, on: test}
     assertThatThrownBy(() -> run(JOB.replace(", on: test", ""), "out"))
         .hasMessageContaining("unless the job says evaluate.on: test");
     assertThatThrownBy(
-            () -> options(JOB + "privacy: {masked: true}", "iid", 1, "out").withMasks(true))
+            () ->
+                Kinds.with(
+                    options(JOB + "privacy: {masked: true}", "iid", 1, "out"), "masks", true))
         .hasMessageContaining("--masks does not go");
     assertThatThrownBy(
             () ->

@@ -31,7 +31,9 @@ class OutDirectoryTest {
         false,
         null,
         null,
-        false);
+        false,
+        "auto",
+        null);
   }
 
   private SimulationOptions options() {

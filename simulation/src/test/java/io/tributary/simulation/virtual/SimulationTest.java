@@ -62,7 +62,9 @@ class SimulationTest {
         false,
         null,
         null,
-        false);
+        false,
+        "auto",
+        null);
   }
 
   private static SimulationResult run(SimulationOptions options) throws IOException {
@@ -207,7 +209,9 @@ class SimulationTest {
             false,
             null,
             null,
-            false);
+            false,
+            "auto",
+            null);
     SimulationResult result = run(strict);
     assertThat(result.outcome()).isEqualTo("completed");
     assertThat(result.lines()).extracting(RoundLine::outcome).contains("aborted");
@@ -288,7 +292,9 @@ class SimulationTest {
             false,
             null,
             null,
-            false);
+            false,
+            "auto",
+            null);
     assertThatThrownBy(() -> run(options))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("1 of 2 sites could not train (small has 9 bytes")

@@ -45,6 +45,15 @@ public abstract class Dataset {
     public static final Fit NO_FINDINGS = new Fit(0, 0, List.of(), Map.of());
   }
 
+  /** What a report says of a job. The counts are null without a split. */
+  public record Review(
+      List<DataProblem> problems,
+      List<String> proposals,
+      @Nullable Integer training,
+      @Nullable Integer heldOut) {
+    public static final Review NONE = new Review(List.of(), List.of(), null, null);
+  }
+
   final JobSpec job;
   final SiteData data;
 
@@ -138,6 +147,22 @@ public abstract class Dataset {
 
   /** Lists the further problems of a job without DP-SGD. */
   public abstract List<DataProblem> findings();
+
+  /** Reviews the data for a job without DP-SGD, even if it is refused. */
+  public Review review() {
+    try {
+      Split split = split();
+      int heldOut = Math.toIntExact(split.plan(job).evaluationExamples());
+      return new Review(findings(), List.of(), split.trainingCount(), heldOut);
+    } catch (TaskRefusedException toldByTheAdmission) {
+      return new Review(findings(), List.of(), null, null);
+    }
+  }
+
+  /** Says why DP-SGD cannot use some records, which never makes the site refuse. */
+  public Review privateReview() {
+    return Review.NONE;
+  }
 
   static List<int[]> filter(int[][] records, IntPredicate usable) {
     List<int[]> kept =

@@ -1,6 +1,8 @@
 package io.tributary.client.train.internal.data;
 
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.job.JobSpec;
@@ -8,6 +10,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.TrainingEngine;
+import java.util.Optional;
 
 /** Chooses the {@link Dataset} for a job and a site's data, and refuses data of another kind. */
 public final class Datasets {
@@ -61,6 +64,35 @@ public final class Datasets {
       }
     }
     return of(job, data, oneClass);
+  }
+
+  /** Takes a site's table for a report, which says what a model of rows misses in any table. */
+  public static Optional<Dataset> toReview(JobSpec job, SiteData table, boolean oneClass) {
+    try {
+      return Optional.of(
+          job.modelConfig() instanceof TableConfig
+              ? of(job, table, oneClass)
+              : atSite(job, table, oneClass));
+    } catch (TaskRefusedException toldByTheAdmission) {
+      return Optional.empty();
+    }
+  }
+
+  /** Hashes the records that a job reads in these files; empty if they are not known here. */
+  public static Optional<Fingerprints> fingerprints(JobSpec job, DataSource source) {
+    if (job.model().external() != null) {
+      return Optional.empty();
+    } else if (job.modelConfig() instanceof TableConfig model) {
+      return Optional.of(
+          model.image() == null
+              ? Fingerprints.ofTable(source, model)
+              : Fingerprints.ofImages("images " + model.image(), source));
+    } else if (job.finetunesOnImages()) {
+      return !SourceKeys.holdsImages(source)
+          ? Optional.empty()
+          : Optional.of(Fingerprints.ofThumbnails(source));
+    }
+    return Optional.of(Fingerprints.ofTexts(source));
   }
 
   /** Refuses data that an analysis, or a model of rows or pixels, cannot read. */

@@ -1,6 +1,7 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
@@ -17,12 +18,14 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +34,7 @@ public class RowData extends Dataset {
   private static final Logger LOG = LoggerFactory.getLogger(RowData.class);
 
   private final boolean oneClass;
+  private int @Nullable [] rows; // listed when first needed, as training does without
 
   RowData(JobSpec job, SiteData data, boolean oneClass) {
     super(job, data);
@@ -43,6 +47,13 @@ public class RowData extends Dataset {
 
   private Table table() {
     return data.table().orElseThrow();
+  }
+
+  private int row(int record) {
+    if (rows == null) {
+      rows = data.rows().toArray();
+    }
+    return rows[record];
   }
 
   @Override
@@ -58,12 +69,12 @@ public class RowData extends Dataset {
   @Override
   public String label(int record) {
     String column = table().source().column(job.data().label().name(), true).name();
-    return table().texts(table().column(column, "data.label.name")).apply(data.row(record));
+    return table().texts(table().column(column, "data.label.name")).apply(row(record));
   }
 
   @Override
   public SiteData select(int[] records) {
-    return new SiteData(table(), IntStream.of(records).map(data::row).toArray());
+    return new SiteData(table(), IntStream.of(records).map(this::row).toArray());
   }
 
   /** Rows that the job cannot use are in no class. */
@@ -73,9 +84,9 @@ public class RowData extends Dataset {
     warn(job.protectsRecords() ? reading : reading.understood(), warnings);
     float[] values = new float[model().features().size() + 1];
     return LabelClass.ofColumn(
-        records.filter(record -> Arrays.binarySearch(reading.usable(), data.row(record)) >= 0),
+        records.filter(record -> Arrays.binarySearch(reading.usable(), row(record)) >= 0),
         record -> {
-          reading.read(data.row(record), values);
+          reading.read(row(record), values);
           return values[values.length - 1];
         },
         job.data().classNames() == null,
@@ -201,5 +212,23 @@ public class RowData extends Dataset {
   @Override
   public List<DataProblem> findings() {
     return data.examples(job, oneClass, returnedBelow -> {}).reading().problems();
+  }
+
+  @Override
+  public Review review() {
+    TableExamples all = data.examples(job, oneClass, returnedBelow -> {});
+    return new Review(
+        findings(), all.reading().proposals(), all.training().count(), all.heldOut().count());
+  }
+
+  @Override
+  public Review privateReview() {
+    TableReading reading = read(data, model());
+    List<DataProblem> problems = new ArrayList<>();
+    for (DataProblem each : reading.problems()) {
+      problems.add(new DataProblem(Severity.WARNING, each.file(), each.line(), each.message()));
+    }
+    problems.addAll(table().decisions().forPrivateJob(model().features(), model().label()));
+    return new Review(problems, reading.proposals(), null, null);
   }
 }

@@ -1,19 +1,17 @@
-package io.tributary.simulation.run;
+package io.tributary.simulation.virtual;
 
-import io.tributary.client.data.SiteData;
 import io.tributary.client.train.internal.data.Dataset;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;
-import io.tributary.simulation.virtual.SimulatedData;
-import io.tributary.simulation.virtual.SimulatedRecords;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.NullMarked;
 
 /** Counts the records and the persons of a test set that the sites have too. */
+@NullMarked
 final class TestOverlap {
   /** Shorter lines of running text, such as headings, recur in unrelated texts. */
   private static final int MIN_LINE_LENGTH = 40;
@@ -23,16 +21,12 @@ final class TestOverlap {
 
   private TestOverlap() {}
 
-  static Optional<String> of(JobSpec job, SiteData testData, SimulatedData sites) {
-    if (sites instanceof SimulatedData.Texts running) {
-      return copies(
-          longLines(testData.texts().bytes()),
-          running.texts().stream().flatMapToLong(text -> longLines(text.bytes())),
-          "long lines",
-          false);
-    }
-    Dataset test = Datasets.of(job, testData);
-    Dataset known = Datasets.of(job, ((SimulatedRecords) sites).all());
+  static Optional<String> ofRunningText(byte[] test, List<SourceText> sites) {
+    LongStream known = sites.stream().flatMapToLong(text -> longLines(text.bytes()));
+    return copies(longLines(test), known, "long lines", false);
+  }
+
+  static Optional<String> of(Dataset test, Dataset known) {
     return copies(test.identities(), known.identities(), test.unit(), test.repeatsByChance())
         .or(() -> persons(test, known));
   }

@@ -1,4 +1,4 @@
-package io.tributary.simulation.run;
+package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
@@ -11,8 +11,6 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.simulation.virtual.Simulation;
-import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.Checkpoint;
@@ -21,12 +19,14 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Lengthens the context of a {@code model.from} job that states none, until the texts of a
  * simulation fit.
  */
-final class FittedContext {
+@NullMarked
+public final class FittedContext {
 
   /** Attention's cost grows with the square of the length, so a job must ask for more. */
   private static final int MAX_TOKENS = 4096;
@@ -40,7 +40,7 @@ final class FittedContext {
    * Whether the data may choose. It never does under DP-SGD: the length would tell of its longest
    * record.
    */
-  static boolean applies(JobSpec job, Path file) {
+  public static boolean applies(JobSpec job, Path file) {
     return !job.protectsRecords()
         && job.model().initialWeights() == null
         && UnresolvedJob.of(ConfigReader.bytesOf(file), file.toString())
@@ -56,7 +56,7 @@ final class FittedContext {
       JobSpec job, TextRecords texts, int workers, Path out, Consumer<String> warnings)
       throws IOException {
     int length =
-        Simulation.contextLengthIn(out).orElseGet(() -> length(lengthened(job, texts, workers)));
+        OutDirectory.contextLength(out).orElseGet(() -> length(lengthened(job, texts, workers)));
     if (length <= length(job)) {
       return job;
     }

@@ -1,0 +1,63 @@
+package io.tributary.simulation.virtual;
+
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.internal.task.DataFindings;
+import io.tributary.common.config.OneLine;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/** Tells what {@code client data} would warn of at each site of a simulation. */
+@NullMarked
+public final class DataWarnings {
+
+  /**
+   * Of warnings that differ only in their place and their numbers: there may be thousands of sites.
+   */
+  private static final int MAX_ALIKE = 10;
+
+  private DataWarnings() {}
+
+  /** Tells the problems, but only the first of many that are alike. */
+  public static void tell(List<DataProblem> problems, Consumer<String> warnings) {
+    problems.stream()
+        .collect(Collectors.groupingBy(DataWarnings::kind, LinkedHashMap::new, Collectors.toList()))
+        .values()
+        .forEach(
+            alike -> {
+              alike.stream()
+                  .limit(MAX_ALIKE)
+                  .forEach(
+                      problem ->
+                          warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE)));
+              if (alike.size() > MAX_ALIKE) {
+                warnings.accept(
+                    "and %d more warnings like the last".formatted(alike.size() - MAX_ALIKE));
+              }
+            });
+  }
+
+  /** Lists the warnings of each site's share, without those that are like one already told. */
+  static List<DataProblem> ofSites(SimulationOptions options, List<DataProblem> told) {
+    Set<String> known = told.stream().map(DataWarnings::kind).collect(Collectors.toSet());
+    List<DataProblem> problems = new ArrayList<>();
+    for (var site : options.deal().entrySet()) {
+      String name = site.getKey().value();
+      for (DataProblem each : DataFindings.warnings(options.job(), site.getValue().data().get())) {
+        if (!known.contains(kind(each))) {
+          problems.add(new DataProblem(each.severity(), name, null, each.toString()));
+        }
+      }
+    }
+    return problems;
+  }
+
+  /** Its words without the numbers. */
+  private static String kind(DataProblem problem) {
+    return problem.message().replaceAll("\\b\\d+\\b", "");
+  }
+}
