@@ -263,7 +263,8 @@ abstract class Demo<R> {
     SortedMap<SiteName, SimulatedData.Site> given = new TreeMap<>();
     sites.forEach(
         (name, table) ->
-            given.put(name, new SimulatedData.Site(1, engine -> new ModelTrainer(engine, table))));
+            given.put(
+                name, new SimulatedData.Site(1, engine -> new ModelTrainer(engine, table), null)));
     SimulationResult result =
         Simulation.run(
             Kinds.with(

@@ -53,7 +53,7 @@ public final class SiteSplit {
         job.local().steps() == null
             ? job.local()
             : job.local().withSiteSteps(null).withSteps(steps);
-    return new SiteSplit(site, split, dataset.validationSet(), local);
+    return new SiteSplit(site, split.readyFor(job.local()), dataset.validationSet(), local);
   }
 
   private static SiteSplit bySecret(

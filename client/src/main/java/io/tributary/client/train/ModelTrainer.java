@@ -318,7 +318,7 @@ public final class ModelTrainer implements LocalTrainer {
 
   /** The other rows. Those that a task reads twice or more are converted once. */
   public ScaledRows trainingRows(JobSpec job, TableConfig table) {
-    return rows(job).trainingFor(job.local());
+    return rows(job).readyFor(job.local()).training();
   }
 
   @Override
@@ -335,7 +335,7 @@ public final class ModelTrainer implements LocalTrainer {
       Split split = split(job, data);
       LocalTraining local = TunedDefaults.atSite(job, split.trainingCount());
       TrainingResult result =
-          split.train(engine, task, local, progress, control::checkNotCancelled);
+          split.readyFor(local).train(engine, task, local, progress, control::checkNotCancelled);
       metrics.put(JobSpec.TRAINING_METRICS.get(0), result.meanLoss());
       return new LocalUpdate(
           job.modelConfig().layout().trainableDelta(task.weights(), result.parameters()),

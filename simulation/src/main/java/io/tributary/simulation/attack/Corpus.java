@@ -204,7 +204,8 @@ public sealed interface Corpus {
                     List::of,
                     (weights, work) -> byRecord(engine, weights, work));
               }
-            });
+            },
+        null);
   }
 
   /** Rows as a model of tables reads them: scaled features, and then the label. */

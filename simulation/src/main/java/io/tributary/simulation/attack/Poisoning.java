@@ -280,6 +280,7 @@ public record Poisoning(int attackers, double factor, long weight) {
                 }
                 return new LocalUpdate(sent, all.get(0).exampleCount(), Map.of());
               }
-            });
+            },
+        null);
   }
 }

@@ -6,6 +6,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.JobReader;
@@ -85,12 +86,14 @@ public final class ScenarioRun {
   /** What each site would get of a job's data. */
   public record Shares(String job, Deal deal) {}
 
-  /** Deals the data, and trains nothing. */
+  /** Deals the data as a new run would, and trains nothing. */
   public Shares deal() throws IOException {
     JobSpec stated = JobFiles.read(job, data::siteCount);
     Require.that(!stated.asksStatistics(), "a job that asks for statistics is not simulated");
 
-    return new Shares(stated.name(), Deal.of(resolve(Path.of(""), 1, data.read(stated))));
+    try (ScratchDirectory noRun = ScratchDirectory.create("deal")) {
+      return new Shares(stated.name(), Deal.of(resolve(noRun.path(), 1, data.read(stated))));
+    }
   }
 
   /** Reads the data as running text, for a caller that runs {@link Simulation} itself. */

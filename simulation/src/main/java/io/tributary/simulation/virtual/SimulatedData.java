@@ -31,11 +31,6 @@ public interface SimulatedData {
    * @param data null where the trainer is not Tributary's own
    */
   record Site(int size, Function<TrainingEngine, LocalTrainer> trainer, Supplier<SiteData> data) {
-    /** With a trainer that keeps its data to itself. */
-    public Site(int size, Function<TrainingEngine, LocalTrainer> trainer) {
-      this(size, trainer, null);
-    }
-
     static Site of(int size, Supplier<SiteData> data) {
       return new Site(size, engine -> new ModelTrainer(engine, data.get()), data);
     }

@@ -198,20 +198,18 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
   }
 
   private Site site(JobSpec job, int[] rows, int threads, double noise) {
-    if (noise > 0 && job.analysis() != null) {
-      throw UserErrorException.usage(
-          "--partition noise:S does not go with an analysis: take another partition");
-    }
-    if (noise > 0 && network != null) {
-      throw UserErrorException.usage(
-          "--partition noise:S does not go with --network: take a model of Tributary's, or another partition");
-    }
+    Require.that(
+        noise == 0 || job.analysis() == null,
+        "--partition noise:S does not go with an analysis: take another partition");
+    Require.that(
+        noise == 0 || network == null,
+        "--partition noise:S does not go with --network: take a model of Tributary's, or another partition");
     if (network == null) {
       return Site.keeping(rows.length, new SiteData(table, rows, noise));
     }
     LocalTrainer trainer =
         new NetworkTrainer(network, kind, NumericTable.of(table, rows, numbers(job)), threads);
-    return new Site(rows.length, engine -> trainer);
+    return new Site(rows.length, engine -> trainer, null);
   }
 
   /** The whole table's warnings are told when it is dealt, and hold for any drawn share. */

@@ -86,7 +86,7 @@ public final class TrainerProcesses implements SimulatedData, AutoCloseable {
               new AtSite(
                   new ProcessTrainer.Site(
                       name.value(), dealt.size(), rows, noise > 0 ? noise : null));
-          dealt.put(name, new Site(rows == null ? 1 : rows.length, engine -> trainer));
+          dealt.put(name, new Site(rows == null ? 1 : rows.length, engine -> trainer, null));
         });
     return dealt;
   }

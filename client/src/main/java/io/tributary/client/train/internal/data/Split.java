@@ -25,6 +25,11 @@ public sealed interface Split {
   /** Counts the examples, steps and predictions of a task, or refuses if there are too few. */
   LocalPlan plan(JobSpec job);
 
+  /** Converts, once for all rounds, the records that such a round reads twice or more. */
+  default Split readyFor(LocalTraining local) {
+    return this;
+  }
+
   /** Trains one round without DP-SGD, with these settings in place of the job's. */
   TrainingResult train(
       TrainingEngine engine,
@@ -85,10 +90,12 @@ public sealed interface Split {
           job, Math.max(1, training.count()), job.data().heldOutShare() == 0 ? 1 : heldOut.count());
     }
 
-    /** Returns the training rows. Those that a task reads twice or more are converted once. */
-    public ScaledRows trainingFor(LocalTraining local) {
+    @Override
+    public OfRows readyFor(LocalTraining local) {
       long read = (long) TrainingEngine.stepCount(training.count(), local) * local.batchSize();
-      return read >= 2L * training.count() ? training.assembled(scaled.inputs() + 1) : training;
+      return read >= 2L * training.count()
+          ? new OfRows(scaled, training.assembled(scaled.inputs() + 1), heldOut)
+          : this;
     }
 
     @Override
@@ -101,7 +108,7 @@ public sealed interface Split {
       try (TableEngine own =
           TableEngine.of(engine, (TableConfig) task.job().modelConfig(), task.weights())) {
         return own.correctedBy(task.correction())
-            .train(trainingFor(local), local, task.learningRate(), task.batchSeed(), progress);
+            .train(training, local, task.learningRate(), task.batchSeed(), progress);
       }
     }
 
