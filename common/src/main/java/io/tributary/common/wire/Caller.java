@@ -5,6 +5,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.Evidence;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * A site that has said a good hello and waits to be admitted.
@@ -122,28 +123,8 @@ public record Caller(
 
   /** All that a coordinator knows. */
   public static final List<String> KNOWN =
-      List.of(
-          PRIVATE_RECORDS,
-          MASKED_SUMS,
-          ANALYSES,
-          ANALYSES_2,
-          BASE_MODELS,
-          CHAT,
-          CHAT_2,
-          CORRECTIONS,
-          TEXT_TASKS,
-          PEFT,
-          QUANTIZED_BASES,
-          HEADS,
-          VISION,
-          TRAINED_TOKENS,
-          TRAINER_SETTINGS,
-          TASK_JOBS,
-          JOB_NEWS,
-          CONSENT,
-          PRIVATE_RELEASES,
-          STUDIES,
-          ANSWERS);
+      Stream.concat(CAPABILITIES.stream(), Stream.of(JOB_NEWS, CONSENT, PRIVATE_RELEASES, ANSWERS))
+          .toList();
 
   /** Bytes of a home's id. */
   public static final int HOME_ID_BYTES = 16;

@@ -26,12 +26,7 @@ import java.util.Set;
 public final class MergedBase {
   private MergedBase() {}
 
-  /** As {@link BaseImport#of} does of a Hugging Face directory. */
-  public static BaseImport of(ModelDirectory ours, String name, List<String> classes) {
-    return of(ours, name, classes, null);
-  }
-
-  /** The same with a kind of head, or null. */
+  /** As {@link BaseImport#of} does of a Hugging Face directory. The kind of head may be null. */
   public static BaseImport of(
       ModelDirectory ours, String name, List<String> classes, HeadRules.Kind kind) {
     ModelDescription description = ours.description();

@@ -1,10 +1,9 @@
-package io.tributary.lab.bench;
+package io.tributary.training.bench;
 
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.runtime.ResidentMemory;
-import io.tributary.lab.swarm.Median;
 import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.TokenSampler;
 import io.tributary.training.engine.ComputeThreads;
@@ -101,17 +100,19 @@ public final class DecodingBenchmark {
         }
       }
       Arrays.sort(cachedRates);
+      Arrays.sort(uncachedRates);
+      Arrays.sort(prefills);
       return new Result(
           parameters.length,
           config.contextLength(),
           threads,
           tokens,
           Arrays.stream(cachedRates).boxed().toList(),
-          Median.of(cachedRates),
+          cachedRates[ROUNDS / 2],
           cachedRates[0],
           cachedRates[ROUNDS - 1],
-          Median.of(uncachedRates),
-          Median.of(prefills),
+          uncachedRates[ROUNDS / 2],
+          prefills[ROUNDS / 2],
           cached.cacheBytes(),
           ResidentMemory.peakBytes());
     }
