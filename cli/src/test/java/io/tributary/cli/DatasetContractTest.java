@@ -204,6 +204,10 @@ class DatasetContractTest {
           .singleElement()
           .asString()
           .contains("6 of its 20 ", "of persons whom the sites have too");
+      assertThat(overlap(kind, 108, 57))
+          .singleElement()
+          .asString()
+          .contains("12 of its 20 ", "6 of its 20 ");
     }
   }
 

@@ -221,6 +221,7 @@ class EvaluateTest extends ExampleFederation {
     Files.write(directory.resolve("some.csv"), lines.subList(0, 101));
     assertThat(run(0, SIMULATE + "~some.csv --sites 2 --rounds 1 --test ~north.csv"))
         .containsPattern("10\\d of its 300 rows are also in the sites' data");
+    assertThat(directory.resolve("run/report.html")).content().contains("may be too good");
   }
 
   @ParameterizedTest

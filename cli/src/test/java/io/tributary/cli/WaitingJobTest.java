@@ -22,7 +22,7 @@ class WaitingJobTest extends ExampleFederation {
   void aJobThatLacksASiteIsWaitingInEveryViewUntilItCompletes() throws Exception {
     federate("patients");
     start("north");
-    run(0, "job submit --job ~job.yaml" + CONFIG);
+    assertThat(run(0, "job submit --job ~job.yaml" + CONFIG)).contains("job patients: waiting");
     await("job list" + CONFIG, "waits for south");
     assertWaitingForPeopleAndRunningForPrograms();
     assertThat(report("lacking")).contains("south: not connected");

@@ -170,6 +170,8 @@ public final class BestRound {
     return losses
         + (job.keep() == JobSpec.Keep.BEST
             ? ": its model is the finished one"
-            : ": the last round counts, unless the job says keep: best");
+            : job.local() != null && job.local().classWeights() != null
+                ? ": that loss ignores the class weights, and the last round counts"
+                : ": the last round counts, unless the job says keep: best");
   }
 }

@@ -272,9 +272,10 @@ public final class JobRunner {
   }
 
   /** Whether the job's next step cannot begin until more sites are there. */
-  public boolean awaitsSites() {
+  public boolean awaitsSites(int connectedSites) {
     return !isHalted()
         && (cancelGathering != null
+            || (state == ShownState.STARTING && connectedSites < initialQuorum)
             || open.flatMap(Phase::waiting).isPresent()
             || open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering);
   }

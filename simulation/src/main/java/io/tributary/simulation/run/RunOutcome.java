@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param model the directory of its model
  * @param test null without a test set, or if the job failed
  * @param refusals by site, why it would refuse an analysis under the default policy
- * @param warnings about an analysis's table and sites
+ * @param warnings that a reader of the result must know, such as of a test set that the sites have
+ *     too
  * @param comparison null unless it was asked for and the job completed
  */
 public record RunOutcome(
@@ -60,6 +61,8 @@ public record RunOutcome(
     }
     if (options.job().analysis() != null) {
       json.put("defaultPolicyRefusals", refusals);
+    }
+    if (options.job().analysis() != null || !warnings.isEmpty()) {
       json.put("warnings", warnings);
     }
     analysis().ifPresent(report -> json.put(AnalysisReport.KEY, report.result()));

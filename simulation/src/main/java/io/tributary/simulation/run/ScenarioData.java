@@ -47,6 +47,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
@@ -276,7 +277,7 @@ final class ScenarioData {
   }
 
   /** Reads the test set, and warns if it repeats the sites' data. */
-  TestSet testSet(Path path, SimulationOptions options) {
+  TestSet testSet(Path path, SimulationOptions options, Consumer<String> overlaps) {
     JobSpec job = options.job();
     String name = "--test " + path;
     SiteData test =
@@ -289,7 +290,7 @@ final class ScenarioData {
     options
         .data()
         .overlap(job, test)
-        .ifPresent(found -> listener.warning(name + ": " + found + advice));
+        .ifPresent(found -> overlaps.accept(name + ": " + found + advice));
     return new TestSet(records, path);
   }
 

@@ -192,7 +192,7 @@ public final class ScenarioRun {
     if (scenario.compare) {
       BaselineRuns.requirePossible(options);
     }
-    TestSet test = scenario.test == null ? null : data.testSet(scenario.test, options);
+    TestSet test = scenario.test == null ? null : data.testSet(scenario.test, options, this::warn);
     if (options.job().evaluatesOnTest()) {
       options = Kinds.with(options, "test", test);
     }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** Counts the records and the persons of a test set that the sites have too. */
@@ -27,8 +28,11 @@ final class TestOverlap {
   }
 
   static Optional<String> of(Dataset test, Dataset known) {
-    return copies(test.identities(), known.identities(), test.unit(), test.repeatsByChance())
-        .or(() -> persons(test, known));
+    return Stream.of(
+            copies(test.identities(), known.identities(), test.unit(), test.repeatsByChance()),
+            persons(test, known))
+        .flatMap(Optional::stream)
+        .reduce((records, persons) -> records + ", and " + persons);
   }
 
   private static LongStream longLines(byte[] text) {

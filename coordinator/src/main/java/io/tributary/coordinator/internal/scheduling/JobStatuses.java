@@ -93,7 +93,9 @@ final class JobStatuses {
     }
     Map<String, String> missing = job.siteWait().missing();
     boolean waits =
-        job.isParked() || job.siteWait().cause().isPresent() || job.runner().awaitsSites();
+        job.isParked()
+            || job.siteWait().cause().isPresent()
+            || job.runner().awaitsSites(sites.names().size());
     return new JobView(
         view.job(),
         view.runId(),
