@@ -1,5 +1,7 @@
 package io.tributary.cli.options;
 
+import io.tributary.common.system.OperatingSystem;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +23,12 @@ public final class ParentWatch {
     var unused =
         ProcessHandle.current()
             .parent()
+            // On Windows the launcher's cmd.exe stands between.
+            .flatMap(
+                parent ->
+                    OperatingSystem.isWindows() && parent.pid() != pid
+                        ? parent.parent()
+                        : Optional.of(parent))
             .filter(parent -> parent.pid() == pid)
             .map(ProcessHandle::onExit)
             .orElseGet(() -> CompletableFuture.completedFuture(null))
