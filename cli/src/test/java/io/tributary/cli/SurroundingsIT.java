@@ -151,6 +151,8 @@ class SurroundingsIT {
       throws Exception {
     Path model = TinyChatModel.write(directory.resolve("tiny"), null);
     byte[] config = Files.readAllBytes(model.resolve("config.json"));
+    Files.writeString(directory.resolve("job.yaml"), "{name: a, rounds: 1, model: {from: a/b}}");
+    Files.writeString(directory.resolve("a.txt"), "A paragraph.\n\n".repeat(50));
     List<String> asked = new CopyOnWriteArrayList<>();
     HttpServer hub =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -173,7 +175,7 @@ class SurroundingsIT {
     try {
       String said =
           sh(
-              "! HF_ENDPOINT=http://localhost:%d HF_HUB_CACHE=hub TRIBUTARY_JAVA_OPTS='%s' \"$T\" generate --model a/b --prompt c"
+              "! HF_ENDPOINT=http://localhost:%d HF_HUB_CACHE=hub TRIBUTARY_JAVA_OPTS='%s' \"$T\" simulate --job job.yaml --data a.txt --sites 2"
                   .formatted(hub.getAddress().getPort(), options));
       assertThat(said.lines().filter(line -> line.startsWith("tributary:")))
           .as(said)

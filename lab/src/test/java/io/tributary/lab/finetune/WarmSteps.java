@@ -74,7 +74,7 @@ public final class WarmSteps {
     kernels()
         .forEach(
             (name, call) ->
-                warmBytes(name, 5000, (name.startsWith("dots") ? 6 : 1) * VALUES, call));
+                warmBytes(name, 5000, (name.startsWith("dots") ? 6L : 1L) * VALUES, call));
     System.out.printf(
         "Java %d on %s with %s: a warm LoRA step allocates %d KiB, and generating %d KiB%n",
         Runtime.version().feature(),
