@@ -144,7 +144,7 @@ class SurroundingsIT {
 
   @ParameterizedTest
   @CsvSource({
-    "-Dos.name=Mac -Dos.arch=x86_64, there is none for Mac on x86_64",
+    "-DENGINE_CACHE_DIR=a.txt/nowhere, the native library for tokenizer.json cannot be loaded",
     "-Dos.arch=s390x, there is no maths library for Linux on s390x"
   })
   void aPlatformThatCannotRunAModelIsToldSoBeforeItsDownload(String options, String sentence)

@@ -87,7 +87,7 @@ abstract class Demo<R> {
       return work.in(home);
     }
     if (options.keep) {
-      return work.in(Files.createTempDirectory("tributary-demo-"));
+      return work.in(Files.createTempDirectory("tributary-demo-").toAbsolutePath());
     }
     try (ScratchDirectory own = ScratchDirectory.create("demo")) {
       scratch = Optional.of(own);

@@ -26,7 +26,8 @@ public final class ScratchDirectory implements AutoCloseable {
    * @param purpose a word of its name
    */
   public static ScratchDirectory create(String purpose) throws IOException {
-    return new ScratchDirectory(Files.createTempDirectory("tributary-" + purpose + "-"));
+    return new ScratchDirectory(
+        Files.createTempDirectory("tributary-" + purpose + "-").toAbsolutePath());
   }
 
   /**
@@ -37,7 +38,8 @@ public final class ScratchDirectory implements AutoCloseable {
   public static ScratchDirectory in(Path parent, String purpose) throws IOException {
     return parent == null
         ? create(purpose)
-        : new ScratchDirectory(Files.createTempDirectory(parent, "tributary-" + purpose + "-"));
+        : new ScratchDirectory(
+            Files.createTempDirectory(parent, "tributary-" + purpose + "-").toAbsolutePath());
   }
 
   /** From now on this process forces nothing here to disk. Not for what measures a real home. */
