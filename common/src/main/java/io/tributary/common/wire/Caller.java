@@ -43,6 +43,9 @@ public record Caller(
   /** The same for a job with {@code model.tuning.tokens}. */
   public static final String TRAINED_TOKENS = "trained-tokens/1";
 
+  /** The same for class weights on texts, or on a pretrained model of images. */
+  public static final String CLASS_WEIGHTS = "class-weights/1";
+
   /** The same for a base model whose head pools directly, or starts at a prior. */
   public static final String HEADS = "heads/1";
 
@@ -102,6 +105,7 @@ public record Caller(
           HEADS,
           VISION,
           TRAINED_TOKENS,
+          CLASS_WEIGHTS,
           TRAINER_SETTINGS,
           TASK_JOBS,
           STUDIES);

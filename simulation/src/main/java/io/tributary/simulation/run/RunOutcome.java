@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,17 +94,15 @@ public record RunOutcome(
                 options.threadsPerWorker(),
                 backend().map(name -> ", back end " + name).orElse(""),
                 options.dataName());
-    Map<String, Sheet.Cell> about =
-        ReportOrigin.facts(
-            how
-                + warnings.stream()
-                    .map(warning -> ". Warning: " + warning)
-                    .collect(Collectors.joining()));
+    Map<String, Sheet.Cell> about = ReportOrigin.facts(how);
     Path home = out.resolve("coordinator");
     X509Certificate root =
         TlsMaterial.loadRoot(out.resolve("certs").resolve(CertificateFiles.ROOT));
     List<Sheet.Section> results =
         new ArrayList<>(comparison == null ? List.of() : comparison.sections());
+    if (!warnings.isEmpty()) {
+      results.add(0, new Sheet.Prose("Warnings", Sheet.Look.WARN, warnings));
+    }
     if (options.functions() != null) {
       CentralScores.table(out).ifPresent(results::add);
     }

@@ -41,6 +41,11 @@ public record SiteVersion(List<String> capabilities) {
                     job.finetunesOnImages() ? Caller.VISION : null,
                     job.correctsExternally() ? Caller.CORRECTIONS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
+                    job.local() != null
+                            && job.local().classWeights() != null
+                            && job.data().features() == null
+                        ? Caller.CLASS_WEIGHTS
+                        : null,
                     needsPeft(job.model()) ? Caller.PEFT : null,
                     needsHeads(job.model()) ? Caller.HEADS : null,
                     job.model().tuning() != null && job.model().tuning().quantization() != null

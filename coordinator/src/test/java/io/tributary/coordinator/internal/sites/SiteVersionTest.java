@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.sites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
@@ -98,5 +99,29 @@ class SiteVersionTest {
                       .resolved(encoder, List.of("a", "b"), () -> 2);
               assertThat(older.objection(job).isPresent()).as(head).isEqualTo(leftOut);
             });
+  }
+
+  @Test
+  void anOlderSiteMustUpgradeForClassWeightsOnTextsButNotOnTables() {
+    SiteVersion older = new SiteVersion(List.of(Caller.TASK_JOBS));
+    JobSpec texts =
+        weighted(
+            "model: {preset: bert-minilm, head: {kind: classification, classes: 2}}, data: {classes: [a, b]}");
+    assertThat(older.objection(texts))
+        .contains("its client lacks class-weights/1: this site must upgrade Tributary");
+    assertThat(new SiteVersion(Caller.CAPABILITIES).objection(texts)).isEmpty();
+    JobSpec table =
+        weighted(
+            "model: {preset: logistic-regression}, data: {features: [{name: x, kind: number, range: [0, 1]}], label: {name: y, classes: [a, b]}}");
+    assertThat(older.objection(table)).isEmpty();
+  }
+
+  private static JobSpec weighted(String keys) {
+    String yaml =
+        "{name: a, rounds: 1, round: {cohort: 2}, local: {steps: 1, learning-rate: 0.1, class-weights: {a: 2}}, "
+            + keys
+            + "}";
+    return ConfigReader.readYamlText(
+        yaml.getBytes(StandardCharsets.UTF_8), JobSpec.class, "the job");
   }
 }
