@@ -113,6 +113,8 @@ class AggregatorContractTest {
     int values = 40_000;
     int updates = 256; // 41 MB
     List<FoldInput> inputs = IntStream.range(0, updates).mapToObj(i -> generated(i)).toList();
+    // The first call also allocates for loading classes.
+    var unusedWarmUp = MemoryUpdates.aggregate(rule, inputs, values, Aggregator.TILE_VALUES);
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long before = threads.getCurrentThreadAllocatedBytes();
     double[] aggregate = MemoryUpdates.aggregate(rule, inputs, values, Aggregator.TILE_VALUES);
