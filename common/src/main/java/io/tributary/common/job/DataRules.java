@@ -3,6 +3,7 @@ package io.tributary.common.job;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
@@ -13,7 +14,6 @@ import io.tributary.common.model.VisionRules;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * How a site's data is used.
@@ -53,8 +53,7 @@ public record DataRules(
 
   private static final double DEFAULT_MASKED_SHARE = 0.15;
 
-  /** The name of a folder on every system. */
-  private static final Pattern CLASS = Pattern.compile("[\\p{L}\\p{N}_][\\p{L}\\p{N}_. -]{0,62}");
+  private static final int MAX_CLASS_CHARACTERS = 255;
 
   /** Fills the default and checks each value by itself. */
   public DataRules {
@@ -147,12 +146,13 @@ public record DataRules(
   private static void requireClassNames(List<String> classes) {
     Set<String> seen = new HashSet<>();
     for (String name : classes) {
-      if (!CLASS.matcher(name).matches()) {
+      // Stored jobs may have a name that ends in a space.
+      if (name.isBlank()
+          || !name.stripTrailing().equals(OneLine.of(name).strip())
+          || name.codePointCount(0, name.length()) > MAX_CLASS_CHARACTERS) {
         throw new IllegalArgumentException(
-            "data.classes has "
-                + name
-                + ": a class has 1 to 63 letters, digits and . _ - or spaces,"
-                + " starting with a letter, digit or _");
+            "data.classes has \"%s\" but a class has 1 to %d printable characters, and begins with no space"
+                .formatted(OneLine.of(name), MAX_CLASS_CHARACTERS));
       }
       if (!seen.add(name)) {
         throw new IllegalArgumentException(

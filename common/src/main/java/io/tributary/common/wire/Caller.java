@@ -46,6 +46,9 @@ public record Caller(
   /** The same for class weights on texts, or on a pretrained model of images. */
   public static final String CLASS_WEIGHTS = "class-weights/1";
 
+  /** The same for a class name with punctuation, combining marks, or more than 63 characters. */
+  public static final String CLASS_NAMES = "class-names/1";
+
   /** The same for a base model whose head pools directly, or starts at a prior. */
   public static final String HEADS = "heads/1";
 
@@ -106,6 +109,7 @@ public record Caller(
           VISION,
           TRAINED_TOKENS,
           CLASS_WEIGHTS,
+          CLASS_NAMES,
           TRAINER_SETTINGS,
           TASK_JOBS,
           STUDIES);

@@ -108,9 +108,9 @@ class ObjectiveTest {
           data: {classes: [ham]}              | data.classes has 1 names but model.head.classes is 2
           data: {classes: [a, b, c]}          | data.classes has 3 names but model.head.classes is 2
           data: {classes: [ham, ham]}         | data.classes has ham twice
-          data: {classes: [ham, ../../etc]}   | data.classes has ../../etc
-          data: {classes: [ham, .git]}        | data.classes has .git
-          data: {classes: [ham, ""]}          | 1 to 63 letters
+          data: {classes: [ham, "a\\eb"]}      | data.classes has "a?b"
+          data: {classes: [ham, " spam"]}     | begins with no space
+          data: {classes: [ham, ""]}          | 1 to 255 printable characters
           data: {classes: [ham, spam], masked-share: 0.1} | objective classification does not use it
           """)
   void classesThatDoNotFitAreRefused(String data, String message) {

@@ -11,6 +11,7 @@ import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -19,6 +20,10 @@ import java.util.stream.Stream;
  * @param capabilities as in {@link Caller}
  */
 public record SiteVersion(List<String> capabilities) {
+  /** The names in {@code data.classes} that every release reads. */
+  private static final Pattern PLAIN_CLASS =
+      Pattern.compile("[\\p{L}\\p{N}_][\\p{L}\\p{N}_. -]{0,62}");
+
   /** Whether it is the release b11c14c. */
   public boolean isFirstRelease() {
     return capabilities.contains(Caller.ONLY_TASK_JOBS);
@@ -62,14 +67,27 @@ public record SiteVersion(List<String> capabilities) {
                         : null)
                 .filter(needed -> needed != null && !capabilities.contains(needed))
                 .findFirst();
-    return lacking.map(
-        what ->
-            "its client lacks "
-                + what.replace(Caller.BASE_MODELS, "model.from")
-                    .replace(Caller.VISION, "pretrained models of images")
-                    .replace(Caller.HEADS, "model.head.pooling and model.head.prior")
-                    .replace(Caller.STUDIES, "the job keys dataset, sites, purpose and reference")
-                + ": this site must upgrade Tributary");
+    return lacking
+        .or(() -> unreadableClass(job))
+        .map(
+            what ->
+                "its client lacks "
+                    + what.replace(Caller.BASE_MODELS, "model.from")
+                        .replace(Caller.VISION, "pretrained models of images")
+                        .replace(Caller.HEADS, "model.head.pooling and model.head.prior")
+                        .replace(
+                            Caller.STUDIES, "the job keys dataset, sites, purpose and reference")
+                    + ": this site must upgrade Tributary");
+  }
+
+  private Optional<String> unreadableClass(JobSpec job) {
+    if (capabilities.contains(Caller.CLASS_NAMES) || job.data().classes() == null) {
+      return Optional.empty();
+    }
+    return job.data().classes().stream()
+        .filter(name -> !PLAIN_CLASS.matcher(name).matches())
+        .findFirst()
+        .map(name -> "class names such as \"" + name + "\"");
   }
 
   private static boolean statesStudy(JobSpec job) {

@@ -116,6 +116,19 @@ class SiteVersionTest {
     assertThat(older.objection(table)).isEmpty();
   }
 
+  @Test
+  void anOlderSiteMustUpgradeForAClassNameThatItCannotRead() {
+    SiteVersion older = new SiteVersion(List.of(Caller.TASK_JOBS, Caller.CLASS_WEIGHTS));
+    String keys =
+        "model: {preset: bert-minilm, head: {kind: classification, classes: 2}}, data: {classes: [a, %s]}";
+    JobSpec job = weighted(keys.formatted("Crohn's disease"));
+    assertThat(older.objection(job))
+        .contains(
+            "its client lacks class names such as \"Crohn's disease\": this site must upgrade Tributary");
+    assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job)).isEmpty();
+    assertThat(older.objection(weighted(keys.formatted("Größe 1.0")))).isEmpty();
+  }
+
   private static JobSpec weighted(String keys) {
     String yaml =
         "{name: a, rounds: 1, round: {cohort: 2}, local: {steps: 1, learning-rate: 0.1, class-weights: {a: 2}}, "
