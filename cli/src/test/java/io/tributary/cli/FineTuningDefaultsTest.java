@@ -18,6 +18,7 @@ import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
+import io.tributary.training.TrainingEngine;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobChanges;
@@ -39,6 +40,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FineTuningDefaultsTest {
   private static final String CLASSES = "data: {classes: [bad, good]}";
   private static final String DP_SGD = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}";
+  private static final String DEFAULTS_OF_D3DFAFFE =
+      "aggregation: {rule: weighted-mean}, server: {optimizer: momentum, momentum: 0.6}, local: {steps: 40, batch-size: 4, site-steps: {least: 1, most: 100000000}}";
   private static final TransformerConfig DECODER = new TransformerConfig(256, 16, 2, 4, 24, 160);
 
   private Workspace here;
@@ -81,11 +84,12 @@ class FineTuningDefaultsTest {
 
   @Test
   @Tag("slow")
-  void aSmallSitePassesOverItsDataOnceAndALargeOneTakesTheJobsSteps() throws IOException {
+  void aClassifiersSitePassesOverItsDataOnceARoundWhateverItsSize() throws IOException {
     JobSpec job = job("", CLASSES + ", local: {batch-size: 25}");
-    assertThat(TunedDefaults.atSite(job, 1_000_000).steps()).isEqualTo(10);
+    assertThat(TrainingEngine.stepCount(1_000_000, TunedDefaults.atSite(job, 1_000_000)))
+        .isEqualTo(40_000);
     String byDefault = simulated("default");
-    job("", CLASSES + ", local: {batch-size: 25, steps: 2}"); // about 36 of a site's 40 texts train
+    job("", CLASSES + ", local: {batch-size: 25, epochs: 1}");
     assertThat(simulated("stated")).isEqualTo(byDefault);
   }
 
@@ -128,7 +132,10 @@ class FineTuningDefaultsTest {
   @Test
   @Tag("slow")
   void aRunUnderTheEarlierDefaultsGoesOnFromItsShortFileButNotFromAChangedOne() throws IOException {
-    job("pooling: family", CLASSES + ", local: {steps: 10, batch-size: 16, learning-rate: 0.001}");
+    job(
+        "pooling: family",
+        CLASSES
+            + ", aggregation: {rule: weighted-mean}, local: {steps: 10, batch-size: 16, learning-rate: 0.001}");
     String digest = simulated("run");
     job("", CLASSES);
     assertThat(simulated("run")).isEqualTo(digest);
@@ -205,7 +212,7 @@ class FineTuningDefaultsTest {
 
   @Test
   void theDefaultStepsKeepTheCheckOfOverlongUpdates() throws IOException {
-    JobSpec job = job("", CLASSES + ", round: {cohort: 5}");
+    JobSpec job = job("", CLASSES + ", round: {cohort: 5}, " + DEFAULTS_OF_D3DFAFFE);
     CheckedMean rule = (CheckedMean) CheckedMean.of(job.aggregator(), job.local());
     assertThat(rule.equalSteps()).isTrue();
     assertThat(rule.examplesForAllSteps()).isEqualTo(160);

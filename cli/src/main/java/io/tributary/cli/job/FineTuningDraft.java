@@ -74,13 +74,14 @@ public final class FineTuningDraft {
     # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
     # %s. See docs/how-to/%s.md
     name: %s
-    rounds: 10
+    rounds: %d
     model: {from: %s, tuning: {kind: lora}}
     """
             .formatted(
                 advice(objective),
                 objective == Objective.CLASSIFICATION && !pairs ? "fine-tuning" : "text-tasks",
                 validName(name, from, sites),
+                objective == Objective.TOKEN_CLASSIFICATION ? 10 : 3,
                 modelName(model == null ? DEFAULT_MODEL : model))
         + keys;
   }

@@ -13,6 +13,7 @@ import io.tributary.common.tags.Tag;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,8 @@ public final class TunedDefaults {
    */
   private static final SiteSteps BY_DATA = new SiteSteps(1, LocalTraining.MAX_STEPS);
 
+  private static final SiteSteps ONE_PASS = new SiteSteps(1, LocalTraining.MAX_STEPS, 1);
+
   /** Most words are no entity. The share is assumed, so it tells nothing about any site. */
   private static final double OUTSIDE_SHARE = 0.9;
 
@@ -40,26 +43,85 @@ public final class TunedDefaults {
   private TunedDefaults() {}
 
   /**
-   * How a site with so many examples trains: no more than one pass, if the job leaves that to it.
+   * How a site with so many examples trains, if the job leaves that to it: no more than one pass a
+   * round, but enough for the job's minimum of passes.
    */
-  public static LocalTraining atSite(JobSpec job, int examples) {
+  public static LocalTraining atSite(JobSpec job, long examples) {
     LocalTraining local = job.local();
-    if (!followsData(job)) {
+    if (!followsData(job) || local.steps() == null) {
       return local;
     }
-    return local.withSteps(Math.min(local.steps(), (examples - 1) / local.batchSize() + 1));
+    SiteSteps range = local.siteSteps();
+    long stepsOfPass = (examples - 1) / local.batchSize() + 1;
+    long steps = Math.min(local.steps(), stepsOfPass);
+    if (spreadsPasses(job)) {
+      steps =
+          Math.max(steps, (stepsOfPass * range.minPasses() - 1) / Math.max(1, job.rounds()) + 1);
+    }
+    return local.withSteps((int) Math.max(range.least(), Math.min(range.most(), steps)));
   }
 
-  /** Whether a small site takes fewer steps than the job's. */
+  /** Whether the job leaves the number of steps to each site's data. */
   public static boolean followsData(JobSpec job) {
     return job.model().base() != null
         && !job.protectsRecords()
-        && job.local().steps() != null
-        && BY_DATA.equals(job.local().siteSteps());
+        && (BY_DATA.equals(job.local().siteSteps()) || spreadsPasses(job));
   }
 
-  /** Fills a job that has its model and its round. */
-  static void fillIn(ObjectNode job, TransformerConfig pretrained, @Nullable List<String> classes) {
+  /** Whether each round continues in a site's examples where the last one stopped. */
+  public static boolean spreadsPasses(JobSpec job) {
+    return job.local().siteSteps() != null && job.local().siteSteps().minPasses() != null;
+  }
+
+  /** Fills a job that has its model and its round. Its aggregation is still as the file has it. */
+  static void fillIn(
+      ObjectNode job,
+      TransformerConfig pretrained,
+      @Nullable List<String> classes,
+      Predicate<NewDefault> takes) {
+    if (takes.test(NewDefault.TAGGER_PRIOR)) {
+      fillPrior(job, pretrained, classes);
+    }
+    if (job.at("/privacy/protect").asText().equals("record")) {
+      return; // DP-SGD needs large batches, and its accountant a fixed number of steps
+    }
+    if (takes.test(NewDefault.BEST_ROUND) && canKeepBest(job)) {
+      UnresolvedJob.fill(job, "keep", JobSpec.Keep.BEST.toString());
+    }
+    ObjectNode local = job.withObjectProperty("local");
+    if (local.hasNonNull("site-steps") || !takes.test(NewDefault.TUNED_STEPS)) {
+      return;
+    }
+    boolean spreads = takes.test(NewDefault.PASS_OVER_ALL_ROUNDS);
+    if (pretrained.base().vision() != null
+        && !local.hasNonNull("batch-size")
+        && !UnresolvedJob.augments(job)
+        && job.at("/model/tuning/kind").asText().equals("head-only")) {
+      fillImageHead(local, spreads);
+      return;
+    }
+    // A language model's step is slow, so its one pass is spread over all rounds.
+    boolean writes = pretrained.head().languageModel();
+    local.set("site-steps", tree(writes && spreads ? ONE_PASS : BY_DATA));
+    if (!local.hasNonNull("batch-size") && job.at("/model/tuning/kind").asText().equals("lora")) {
+      fillLora(job, local, pretrained.head());
+    }
+    if (!writes && takes.test(NewDefault.PASS_EACH_ROUND)) {
+      local.put("epochs", 1).remove("steps");
+    }
+  }
+
+  /**
+   * Sites keep only their newest personal values, and the validation loss ignores class weights.
+   */
+  public static boolean canKeepBest(ObjectNode job) {
+    return !job.path("model").hasNonNull("personal")
+        && !job.path("local").hasNonNull("class-weights")
+        && !job.at("/algorithm/name").asText().equals("ditto");
+  }
+
+  private static void fillPrior(
+      ObjectNode job, TransformerConfig pretrained, @Nullable List<String> classes) {
     boolean tags = pretrained.head().kind() == HeadRules.Kind.TOKEN_CLASSIFICATION;
     if (tags
         && !job.path("model").hasNonNull("initial-weights")
@@ -75,40 +137,34 @@ public final class TunedDefaults {
           "prior",
           classes.stream().map(tag -> tag.equals(Tag.OUTSIDE) ? OUTSIDE_SHARE : other).toList());
     }
-    if (job.at("/privacy/protect").asText().equals("record")) {
-      return; // DP-SGD needs large batches, and its accountant a fixed number of steps
+  }
+
+  private static void fillImageHead(ObjectNode local, boolean spreads) {
+    local.put("steps", STEPS_OF_IMAGE_HEAD);
+    if (spreads) {
+      local.set("site-steps", tree(new SiteSteps(STEPS_OF_IMAGE_HEAD, LocalTraining.MAX_STEPS, 1)));
     }
-    ObjectNode local = job.withObjectProperty("local");
-    if (local.hasNonNull("site-steps")) {
-      return;
+    if (!local.hasNonNull("learning-rate")) {
+      // At a constant rate, a regression's answers swing from round to round.
+      UnresolvedJob.fill(local, "final-learning-rate", 0.0001);
     }
-    if (pretrained.base().vision() != null
-        && !local.hasNonNull("batch-size")
-        && !UnresolvedJob.augments(job)
-        && job.at("/model/tuning/kind").asText().equals("head-only")) {
-      local.put("steps", STEPS_OF_IMAGE_HEAD);
-      if (!local.hasNonNull("learning-rate")) {
-        // At a constant rate, a regression's answers swing from round to round.
-        UnresolvedJob.fill(local, "final-learning-rate", 0.0001);
-      }
-      return;
-    }
-    UnresolvedJob.fill(local, "site-steps", BY_DATA);
-    if (local.hasNonNull("batch-size") || !job.at("/model/tuning/kind").asText().equals("lora")) {
-      return;
-    }
-    boolean writes = pretrained.head().languageModel();
-    int batch = tags || writes ? 2 : 4;
+  }
+
+  private static void fillLora(ObjectNode job, ObjectNode local, HeadRules head) {
+    boolean writes = head.languageModel();
+    int batch = head.perToken() ? 2 : 4;
     local.put("batch-size", batch).put("steps", (writes ? 40 : 160) / batch);
     // A language model starts close to its goal, and momentum overshoots it within a few rounds.
     if (!writes
         && !job.hasNonNull("server")
         && job.at("/algorithm/name").asText("fedavg").equals("fedavg")
         && job.at("/round/cohort").asInt() > 1) {
-      job.set(
-          "server",
-          ConfigReader.readJson(
-              ConfigReader.toCanonicalJson(SERVER), ObjectNode.class, "the defaults"));
+      job.set("server", tree(SERVER));
     }
+  }
+
+  private static ObjectNode tree(Record value) {
+    return ConfigReader.readJson(
+        ConfigReader.toCanonicalJson(value), ObjectNode.class, "the defaults");
   }
 }

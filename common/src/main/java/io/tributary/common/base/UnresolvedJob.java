@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntSupplier;
 
 /**
@@ -45,14 +46,18 @@ public final class UnresolvedJob {
   private static final long DEADLINE_MILLIS = 4 * 3_600_000L;
 
   private static final long STALL_MILLIS = 600_000;
-  private static final int STEPS = 10;
+
+  /** The steps of a round where no other default applies. */
+  public static final int STEPS = 10;
 
   private final ObjectNode keys;
   private final String source;
   private final List<String> classes;
   private final TaskKeys.StatedHead statedHead;
+  private final Set<NewDefault> leftOut;
 
-  private UnresolvedJob(ObjectNode keys, String source) {
+  private UnresolvedJob(ObjectNode keys, String source, Set<NewDefault> leftOut) {
+    this.leftOut = leftOut;
     this.keys = keys;
     this.source = source;
     checked(() -> TaskKeys.expandEntities(keys));
@@ -86,7 +91,7 @@ public final class UnresolvedJob {
     return new String(yaml, StandardCharsets.UTF_8).contains("from")
             && YamlTree.read(yaml, source, JobSpec.class) instanceof ObjectNode keys
             && keys.path("model").has("from")
-        ? Optional.of(new UnresolvedJob(keys, source))
+        ? Optional.of(new UnresolvedJob(keys, source, Set.of()))
         : Optional.empty();
   }
 
@@ -167,27 +172,23 @@ public final class UnresolvedJob {
     return !keys.path("local").hasNonNull("steps") && !keys.path("local").hasNonNull("epochs");
   }
 
-  /** The text of this job with the keys stated that give it the defaults of release e71cf6d4. */
-  public String withEarlierDefaults(HeadRules head) {
-    ObjectNode job = keys.deepCopy();
-    ObjectNode model = group(job, "model");
-    if (leavesStepsOpen()) {
-      fill(group(job, "local"), "steps", STEPS);
-    }
-    if (head.poolsDirectly()) {
-      fill(group(model, "head"), "pooling", HeadRules.Pooling.FAMILY.toString());
-    }
-    fill(group(model, "tuning"), "tokens", List.of());
-    return job.toString();
+  /** The same keys, to be resolved without these defaults. */
+  public UnresolvedJob without(Set<NewDefault> defaults) {
+    return new UnresolvedJob(keys.deepCopy(), source, defaults);
+  }
+
+  /** Whether a key that the job leaves open gets this default. */
+  public boolean takes(NewDefault wanted) {
+    return !leftOut.contains(wanted);
   }
 
   /**
-   * The text of this job with the pooling, the trained tokens and the frozen A of the model that it
-   * starts from.
+   * This job with the pooling, the trained tokens and the frozen A of the model that it starts
+   * from.
    *
    * @param own this job's model without them
    */
-  public String withDefaultsOf(TransformerConfig source, TransformerConfig own) {
+  public UnresolvedJob withDefaultsOf(TransformerConfig source, TransformerConfig own) {
     ObjectNode job = keys.deepCopy();
     ObjectNode model = group(job, "model");
     if (source.head().poolsDirectly() && !own.head().perToken()) {
@@ -199,7 +200,7 @@ public final class UnresolvedJob {
     if (source.tuning().freezesA() && source.tuning().kind() == own.tuning().kind()) {
       fill(group(model, "tuning"), "freeze-a", true);
     }
-    return job.toString();
+    return new UnresolvedJob(job, this.source, leftOut);
   }
 
   private void checked(Runnable reading) {
@@ -272,7 +273,7 @@ public final class UnresolvedJob {
     fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
     ObjectNode local = group(job, "local");
     if (leavesStepsOpen()) {
-      TunedDefaults.fillIn(job, pretrained, answers);
+      TunedDefaults.fillIn(job, pretrained, answers, this::takes);
     }
     if (VisionRules.of(pretrained).isPresent() && tuning.get("kind").asText().equals("head-only")) {
       if (job.at("/privacy/protect").asText().equals("record")) {
@@ -281,8 +282,10 @@ public final class UnresolvedJob {
       fill(local, "learning-rate", 0.002); // an image's vector is several times as long as a text's
     }
     fillLocal(local, tuning.get("kind").asText(), !pretrained.head().languageModel());
-    return ConfigReader.readJson(
-        job.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
+    JobSpec whole =
+        ConfigReader.readJson(
+            job.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
+    return takes(NewDefault.FULL_WEIGHTS) ? FullWeights.of(whole, keys) : whole;
   }
 
   private void requireNoStatedSize() {

@@ -50,6 +50,12 @@ record Combination(
         "model.personal",
         "evaluate.on: test",
         "only the sites have whole models; evaluate there");
+    if (local.siteSteps() != null && local.siteSteps().minPasses() != null) {
+      String passes = "local.site-steps.min-passes";
+      forbid(records, passes, noisy, "batches are drawn by chance; leave it out");
+      forbid(local.epochs() != null, passes, "local.epochs", "leave one of them out");
+      forbid(model.base() == null, passes, "a job without model.from", "state local.epochs");
+    }
     if (algorithm instanceof FedAvg) {
       return;
     }

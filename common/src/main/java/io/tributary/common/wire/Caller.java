@@ -52,6 +52,9 @@ public record Caller(
   /** The same for a base model whose head pools directly, or starts at a prior. */
   public static final String HEADS = "heads/1";
 
+  /** The same for a job with {@code local.site-steps.min-passes}. */
+  public static final String MIN_PASSES = "min-passes/1";
+
   /** The same for a base model that reads images. */
   public static final String VISION = "vision/1";
 
@@ -110,6 +113,7 @@ public record Caller(
           TRAINED_TOKENS,
           CLASS_WEIGHTS,
           CLASS_NAMES,
+          MIN_PASSES,
           TRAINER_SETTINGS,
           TASK_JOBS,
           STUDIES);

@@ -1,5 +1,6 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.base.NewDefault;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -56,7 +57,9 @@ final class HeadPooling {
 
   static BaseImport forJob(BaseImport imported, UnresolvedJob job) {
     boolean asReleased =
-        job.pooling() == null && job.startsFromWeights() && !imported.model().base().classifier();
+        job.pooling() == null
+            && (job.startsFromWeights() || !job.takes(NewDefault.SENTENCE_POOLING))
+            && !imported.model().base().classifier();
     return chosen(imported, asReleased ? Pooling.FAMILY : job.pooling());
   }
 

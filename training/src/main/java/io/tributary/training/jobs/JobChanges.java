@@ -3,6 +3,7 @@ package io.tributary.training.jobs;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OldSpelling;
 import io.tributary.common.config.OneLine;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
@@ -45,16 +47,37 @@ public final class JobChanges {
       }
     }
     change(tree, "--set", set);
-    if (TunedDefaults.followsData(job)
-        && (set.containsKey("local.steps") || set.containsKey("local.epochs"))
-        && set.keySet().stream().noneMatch(key -> key.startsWith("local.site-steps"))) {
-      tree.withObjectProperty("local").remove("site-steps"); // stated steps are taken in full
+    if (TunedDefaults.followsData(job)) {
+      yieldDefaults(tree, set.keySet());
     }
     if (set.containsKey("sites") && !set.containsKey("round") && !set.containsKey("round.cohort")) {
       followSites(job, tree, set.containsKey("round.quorum"));
     }
     return ConfigReader.readJson(
         tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, "the cloned job");
+  }
+
+  /** A stored job states its defaults too. They give way to changes that do not go with them. */
+  private static void yieldDefaults(ObjectNode clone, Set<String> set) {
+    boolean noisy = clone.at("/privacy/protect").asText().equals("record");
+    if (!set.contains("keep") && (noisy || !TunedDefaults.canKeepBest(clone))) {
+      clone.remove("keep");
+    }
+    boolean steps = set.contains("local.steps");
+    boolean epochs = set.contains("local.epochs");
+    if (set.contains("local") || !(steps || epochs || noisy)) {
+      return;
+    }
+    ObjectNode local = clone.withObjectProperty("local");
+    if (set.stream().noneMatch(key -> key.startsWith("local.site-steps"))) {
+      local.remove("site-steps"); // stated steps are taken in full
+    }
+    if (!epochs) {
+      local.remove("epochs");
+      local.putIfAbsent("steps", local.numberNode(UnresolvedJob.STEPS));
+    } else if (!steps) {
+      local.remove("steps");
+    }
   }
 
   /**

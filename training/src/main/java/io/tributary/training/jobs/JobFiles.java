@@ -83,14 +83,13 @@ public final class JobFiles {
   }
 
   private static JobSpec read(byte[] yaml, Path directory, String source, IntSupplier sites) {
-    return resolve(
-        yaml,
-        source,
-        sites,
-        job ->
-            local(job, directory)
-                .map(found -> fromDirectory(job, found, directory))
-                .orElseGet(() -> fromHub(job)));
+    return resolve(yaml, source, sites, job -> imported(job, directory));
+  }
+
+  static BaseImport imported(UnresolvedJob job, Path directory) {
+    return local(job, directory)
+        .map(found -> fromDirectory(job, found, directory))
+        .orElseGet(() -> fromHub(job));
   }
 
   private static JobSpec resolve(
@@ -99,7 +98,11 @@ public final class JobFiles {
     if (job == null) {
       return ConfigReader.readYamlText(yaml, JobSpec.class, source);
     }
-    BaseImport base = HeadPooling.forJob(bases.apply(job), job);
+    return resolve(job, bases.apply(job), sites);
+  }
+
+  static JobSpec resolve(UnresolvedJob job, BaseImport imported, IntSupplier sites) {
+    BaseImport base = HeadPooling.forJob(imported, job);
     JobSpec resolved = job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
     return TrainedTokens.addTo(resolved, job);
   }
@@ -114,7 +117,7 @@ public final class JobFiles {
     }
   }
 
-  private static BaseImport fromHub(UnresolvedJob job) {
+  static BaseImport fromHub(UnresolvedJob job) {
     if (!Hub.isName(job.from())) {
       throw job.refused(
           "model.from is %s, which is no directory and no name on the Hugging Face hub: write OWNER/MODEL, or the path of a directory with config.json"

@@ -1,5 +1,7 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.base.NewDefault;
+import io.tributary.common.base.NewDefault.Release;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -8,10 +10,15 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.pretrained.BaseImport;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +39,7 @@ public final class StoredJobs {
    */
   public static JobSpec continued(Path file, JobSpec today, Function<String, JobSpec> stored) {
     UnresolvedJob stated = stated(file, today).orElse(null);
-    if (stated == null || today.finetunesOnImages()) { // images had no earlier defaults
+    if (stated == null) {
       return today;
     }
     JobSpec begun;
@@ -42,9 +49,14 @@ public final class StoredJobs {
       return today; // a new job; its start reports anything else
     }
     JobSpec job = today;
-    if (!haveSameDefaults(today, begun)) {
-      JobSpec earlier = read(stated.withEarlierDefaults(today.model().head()), file, today);
-      job = haveSameDefaults(earlier, begun) ? earlier : today;
+    if (differences(today, begun) > 0) {
+      BaseImport base = imported(stated, file);
+      for (Release release : Release.values()) {
+        for (Set<NewDefault> leftOut : List.of(release.unknownToSites(), release.laterDefaults())) {
+          JobSpec earlier = without(leftOut, stated, base, today);
+          job = differences(earlier, begun) < differences(job, begun) ? earlier : job;
+        }
+      }
     }
     BaseModel before = begun.model().base();
     if (isSameCheckpoint(job, before)
@@ -72,7 +84,10 @@ public final class StoredJobs {
       return today;
     }
     return withNewHeadIfItHadOne(
-        read(stated.withDefaultsOf(source, (TransformerConfig) today.modelConfig()), file, today),
+        JobFiles.resolve(
+            stated.withDefaultsOf(source, (TransformerConfig) today.modelConfig()),
+            imported(stated, file),
+            today.round()::cohort),
         stated,
         source.base());
   }
@@ -83,9 +98,20 @@ public final class StoredJobs {
         : UnresolvedJob.of(ConfigReader.bytesOf(file), file.toString());
   }
 
-  private static JobSpec read(String text, Path file, JobSpec today) {
-    return JobFiles.fromYaml(
-        text, file.toAbsolutePath().resolveSibling(""), file.toString(), today.round()::cohort);
+  private static BaseImport imported(UnresolvedJob stated, Path file) {
+    return JobFiles.imported(stated, file.toAbsolutePath().resolveSibling(""));
+  }
+
+  /** Today's job without some defaults. It keeps what it has taken from its initial weights. */
+  private static JobSpec without(
+      Set<NewDefault> leftOut, UnresolvedJob stated, BaseImport base, JobSpec today) {
+    UnresolvedJob job = stated.without(leftOut);
+    if (job.startsFromWeights() && job.takes(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS)) {
+      TransformerConfig model = (TransformerConfig) today.modelConfig();
+      job = job.withDefaultsOf(model, model);
+    }
+    return withNewHeadIfItHadOne(
+        JobFiles.resolve(job, base, today.round()::cohort), stated, today.model().base());
   }
 
   private static boolean isSameCheckpoint(JobSpec job, @Nullable BaseModel other) {
@@ -111,9 +137,19 @@ public final class StoredJobs {
     return Kinds.with(job, "model", Kinds.with(job.model(), "base", base));
   }
 
-  private static boolean haveSameDefaults(JobSpec one, JobSpec other) {
-    return one.local().equals(other.local())
-        && one.model().head().equals(other.model().head())
-        && one.model().tuning().equals(other.model().tuning());
+  /** Counts the parts with defaults that differ. A simulation's options may have changed some. */
+  private static long differences(JobSpec one, JobSpec other) {
+    return Stream.<Function<JobSpec, @Nullable Object>>of(
+            JobSpec::local,
+            JobSpec::data,
+            JobSpec::update,
+            JobSpec::aggregation,
+            JobSpec::server,
+            JobSpec::keep,
+            job -> job.model().base(),
+            job -> job.model().head(),
+            job -> job.model().tuning())
+        .filter(part -> !Objects.equals(part.apply(one), part.apply(other)))
+        .count();
   }
 }

@@ -1,6 +1,7 @@
 package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.base.NewDefault;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -44,7 +45,9 @@ final class TrainedTokens {
     TransformerConfig model = (TransformerConfig) job.modelConfig();
     TuningRules tuning = model.tuning();
     Map<Integer, String> frozen = new TreeMap<>();
-    if (model.base().chatFormat() != null && !trainsHead(model)) {
+    if (model.base().chatFormat() != null
+        && !trainsHead(model)
+        && stated.takes(NewDefault.TRAINED_TOKENS)) {
       frozen.putAll(UNLEARNED.computeIfAbsent(model.base(), any -> unlearned(model)));
     }
     List<Integer> ids =

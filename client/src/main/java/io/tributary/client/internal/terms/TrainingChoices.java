@@ -60,7 +60,7 @@ public final class TrainingChoices {
       return "the job";
     }
     if (training.steps() == null && TunedDefaults.followsData(job)) {
-      return "the job, up to one pass over this site's examples";
+      return "the job, by the number of this site's examples";
     }
     String who =
         training.steps() == null

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
@@ -44,6 +45,7 @@ public record SiteVersion(List<String> capabilities) {
                         : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.finetunesOnImages() ? Caller.VISION : null,
+                    TunedDefaults.spreadsPasses(job) ? Caller.MIN_PASSES : null,
                     job.correctsExternally() ? Caller.CORRECTIONS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     job.local() != null

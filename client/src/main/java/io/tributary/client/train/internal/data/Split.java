@@ -11,6 +11,7 @@ import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
+import io.tributary.training.examples.ContinuedExamples;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.table.ScaledRows;
@@ -154,13 +155,25 @@ public sealed interface Split {
           .use(task.job())
           .train(
               task.weights(),
-              examples,
+              examplesOf(task, local),
               local,
               task.learningRate(),
               task.correction(),
               task.batchSeed(),
               progress,
               checkNotCancelled);
+    }
+
+    private ExampleSource examplesOf(TrainingTask task, LocalTraining local) {
+      if (!TunedDefaults.spreadsPasses(task.job())) {
+        return examples;
+      }
+      long count = TrainingEngine.examplesRead(trainingCount(), local);
+      return ContinuedExamples.of(
+          examples,
+          TrainingTask.seed(task.job(), task.site(), 0),
+          (task.round() - 1) * count,
+          count);
     }
 
     @Override
