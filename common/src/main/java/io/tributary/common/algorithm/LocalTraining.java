@@ -24,6 +24,7 @@ import java.util.TreeMap;
  *     in {@code steps} must be one that a site could choose; epochs are not compared, because how
  *     many steps they are depends on a site's data
  * @param classWeights by which the training loss of a class's records is multiplied; default 1
+ * @param head how a new head on a pretrained model is fitted; null stands for trained
  */
 public record LocalTraining(
     Optimizer optimizer,
@@ -37,9 +38,40 @@ public record LocalTraining(
     Integer steps,
     Double proximalMu,
     SiteSteps siteSteps,
-    Map<String, Double> classWeights) {
+    Map<String, Double> classWeights,
+    Head head) {
   /** Most optimizer steps of one round. */
   public static final int MAX_STEPS = 100_000_000;
+
+  /** With a head that is trained like all other tensors. */
+  public LocalTraining(
+      Optimizer optimizer,
+      Double learningRate,
+      Double finalLearningRate,
+      Schedule learningRateSchedule,
+      Double weightDecay,
+      Double gradientClippingNorm,
+      Integer batchSize,
+      Integer epochs,
+      Integer steps,
+      Double proximalMu,
+      SiteSteps siteSteps,
+      Map<String, Double> classWeights) {
+    this(
+        optimizer,
+        learningRate,
+        finalLearningRate,
+        learningRateSchedule,
+        weightDecay,
+        gradientClippingNorm,
+        batchSize,
+        epochs,
+        steps,
+        proximalMu,
+        siteSteps,
+        classWeights,
+        null);
+  }
 
   /** Without a proximal term, the same number of steps at every site. */
   public LocalTraining(
@@ -70,6 +102,19 @@ public record LocalTraining(
   /** AdamW with the defaults, for so many steps at every site. */
   public static LocalTraining ofSteps(double learningRate, int batchSize, int steps) {
     return builder().learningRate(learningRate).batchSize(batchSize).steps(steps).build();
+  }
+
+  /** How a new head on a pretrained model is fitted. */
+  public enum Head {
+    /** From the sites' summed gradients, as on pooled data. Local steps leave it as it is. */
+    SOLVED,
+    /** By local steps and aggregation, like all other tensors. */
+    TRAINED;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(java.util.Locale.ROOT);
+    }
   }
 
   /** Optimizers of a site. */
@@ -140,6 +185,7 @@ public record LocalTraining(
     }
     proximalMu = proximalMu == null ? 0.0 : proximalMu;
     Checks.range("local.proximal-mu", proximalMu, 0, 1_000);
+    head = head == Head.TRAINED ? null : head; // older sites refuse a key that they do not know
     if (classWeights != null) {
       classWeights = Collections.unmodifiableMap(new TreeMap<>(classWeights));
       classWeights.forEach(
@@ -188,7 +234,8 @@ public record LocalTraining(
         steps,
         mu,
         range,
-        classWeights);
+        classWeights,
+        head);
   }
 
   /** The learning rate of {@code round} (from 1) of {@code rounds}. */
@@ -218,6 +265,7 @@ public record LocalTraining(
     private Double proximalMu;
     private SiteSteps siteSteps;
     private Map<String, Double> classWeights;
+    private Head head;
 
     private Builder() {}
 
@@ -281,6 +329,11 @@ public record LocalTraining(
       return this;
     }
 
+    public Builder head(Head head) {
+      this.head = head;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public LocalTraining build() {
       return new LocalTraining(
@@ -295,7 +348,8 @@ public record LocalTraining(
           steps,
           proximalMu,
           siteSteps,
-          classWeights);
+          classWeights,
+          head);
     }
   }
 }

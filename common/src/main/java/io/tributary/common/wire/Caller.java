@@ -55,6 +55,9 @@ public record Caller(
   /** The same for a job with {@code local.site-steps.min-passes}. */
   public static final String MIN_PASSES = "min-passes/1";
 
+  /** The same for a job with {@code local.head: solved}. */
+  public static final String SOLVED_HEADS = "solved-heads/1";
+
   /** The same for a base model that reads images. */
   public static final String VISION = "vision/1";
 
@@ -109,6 +112,7 @@ public record Caller(
           PEFT,
           QUANTIZED_BASES,
           HEADS,
+          SOLVED_HEADS,
           VISION,
           TRAINED_TOKENS,
           CLASS_WEIGHTS,
