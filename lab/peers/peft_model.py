@@ -130,6 +130,26 @@ class Model:
         return total / sum(target >= 0 for example in examples for target in example["targets"])
 
 
+class ImageModel(Model):
+    """A classifier of images. An example's one input is an index into their files."""
+
+    def __init__(self, name: str, files: Sequence[str], classes: int, *, lora: bool, seed: int) -> None:
+        torch.manual_seed(seed)
+        self.head, self.files = Head.SEQ_CLS, files
+        self.processor = transformers.AutoImageProcessor.from_pretrained(name)
+        self.network = transformers.AutoModelForImageClassification.from_pretrained(name, **({"num_labels": classes} if classes else {}))
+        if lora:
+            rules = peft.LoraConfig(r=8, lora_alpha=16, target_modules="all-linear", modules_to_save=["classifier"])
+            self.network = peft.get_peft_model(self.network, rules)
+        self.network.eval()
+        self.trained = [tensor for tensor in self.network.parameters() if tensor.requires_grad]
+
+    def answers(self, batch: Sequence[Example]) -> tuple[Any, Any]:
+        images = [importlib.import_module("PIL.Image").open(self.files[each["inputs"][0]]).convert("RGB") for each in batch]
+        logits = self.network(**self.processor(images, return_tensors="pt")).logits
+        return logits[:, None], torch.tensor([each["targets"] for each in batch])
+
+
 class PrivateModel(Model):
     """A classifier under Opacus' DP-SGD. A sampled batch is computed in parts of like length."""
 

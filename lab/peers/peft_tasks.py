@@ -3,11 +3,31 @@
 import csv
 import importlib
 import json
+import shutil
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from functools import cached_property
 from pathlib import Path
+from typing import Any, TypedDict
 
-from peft_model import IGNORED, Example, Head, Model, by_length, torch, transformers
+from peft_model import (
+    IGNORED,
+    Example,
+    Head,
+    ImageModel,
+    Model,
+    by_length,
+    torch,
+    transformers,
+)
+
+# The logits and the targets of one example, a row for each target.
+Answer = tuple[Any, Any]
+
+
+class Scores(TypedDict):
+    score: float
+    loss: float
 
 
 class Task(ABC):
@@ -15,12 +35,20 @@ class Task(ABC):
 
     head: Head
     score_name: str
+    suffix: str
     header = ""
     separator = "\n"
 
     def __init__(self, model: str, files: Sequence[Path]) -> None:
-        self.tokenizer = transformers.AutoTokenizer.from_pretrained(model)
+        self.base = model
         self.classes = sorted({label for file in files for each in self.read(file) for label in self.labels(each)})
+
+    @cached_property
+    def tokenizer(self) -> Any:
+        return transformers.AutoTokenizer.from_pretrained(self.base)
+
+    def model(self, name: str, classes: int = 0, *, lora: bool, seed: int = 0) -> Model:
+        return Model(name, self.head, classes, lora=lora, seed=seed)
 
     def read(self, file: Path) -> list[str]:
         return file.read_text("utf-8").removeprefix(self.header).strip("\n").split(self.separator)
@@ -35,22 +63,42 @@ class Task(ABC):
     def example(self, record: str) -> Example: ...
 
     @abstractmethod
-    def score(self, model: Model, examples: Sequence[Example]) -> float: ...
+    def scores(self, model: Model, records: Sequence[str]) -> Scores: ...
 
-    def true_and_predicted(self, model: Model, examples: Sequence[Example]) -> tuple[list[list[str]], list[list[str]]]:
-        true, predicted = [], []
+
+class Labelled(Task):
+    @abstractmethod
+    def score(self, answers: Sequence[Answer]) -> float: ...
+
+    def scores_of(self, answers: Sequence[Answer]) -> Scores:
+        logits, targets = map(torch.cat, zip(*answers, strict=True))
+        return {"score": self.score(answers), "loss": float(torch.nn.functional.cross_entropy(logits, targets))}
+
+    def scores(self, model: Model, records: Sequence[str]) -> Scores:
+        # An exported model names its classes, in its job's order. A peer's new head has ours.
+        named = {name: at for at, name in model.network.config.id2label.items()}
+        order = range(len(self.classes)) if "LABEL_0" in named else [named[each] for each in self.classes]
+        answers = []
         with torch.no_grad():
-            for batch in by_length(examples, 16):
+            for batch in by_length(list(map(self.example, records)), 16):
                 for logits, targets in zip(*model.answers(batch), strict=True):
-                    true.append([self.classes[at] for at in targets[targets >= 0]])
-                    predicted.append([self.classes[at] for at in logits.argmax(-1)[targets >= 0]])
-        return true, predicted
+                    answers.append((logits[targets >= 0][:, list(order)], targets[targets >= 0]))
+        return self.scores_of(answers)
+
+
+class Classification(Labelled):
+    """A record has one class."""
+
+    head, score_name = Head.SEQ_CLS, "accuracy"
+
+    def score(self, answers: Sequence[Answer]) -> float:
+        return sum(int(logits.argmax()) == int(target) for logits, target in answers) / len(answers)
 
 
 class Chat(Task):
     """JSON Lines with `messages`, of which the last is the one answer."""
 
-    head, score_name = Head.CAUSAL_LM, "validation loss"
+    head, score_name, suffix = Head.CAUSAL_LM, "loss", ".jsonl"
 
     def labels(self, record: str) -> list[str]:
         return []
@@ -61,14 +109,15 @@ class Chat(Task):
         reply = self.tokenizer.encode(answer["content"], add_special_tokens=False) + [self.tokenizer.eos_token_id]
         return {"inputs": prompt + reply[:-1], "targets": [IGNORED] * (len(prompt) - 1) + reply}
 
-    def score(self, model: Model, examples: Sequence[Example]) -> float:
-        return model.validation_loss(examples)
+    def scores(self, model: Model, records: Sequence[str]) -> Scores:
+        loss = model.validation_loss(list(map(self.example, records)))
+        return {"score": loss, "loss": loss}
 
 
-class Texts(Task):
+class Texts(Classification):
     """CSV with the columns text and label, a record to a line."""
 
-    head, score_name, header = Head.SEQ_CLS, "accuracy", "text,label\n"
+    suffix, header = ".csv", "text,label\n"
 
     def labels(self, record: str) -> list[str]:
         return next(csv.reader([record]))[1:]
@@ -77,14 +126,48 @@ class Texts(Task):
         text, label = next(csv.reader([record]))
         return {"inputs": self.tokenizer.encode(text, truncation=True), "targets": [self.classes.index(label)]}
 
-    def score(self, model: Model, examples: Sequence[Example]) -> float:
-        return sum(map(list.__eq__, *self.true_and_predicted(model, examples))) / len(examples)
+
+class RankedTexts(Texts):
+    """Two classes, of which one is too rare for accuracy to tell models apart."""
+
+    score_name = "AUC"
+
+    def score(self, answers: Sequence[Answer]) -> float:
+        logits, targets = map(torch.cat, zip(*answers, strict=True))
+        return float(importlib.import_module("sklearn.metrics").roc_auc_score(targets, logits[:, 1] - logits[:, 0]))
 
 
-class Entities(Task):
+class Images(Classification):
+    """A folder for each class. A record is the path of an image."""
+
+    suffix = ""
+
+    def __init__(self, model: str, files: Sequence[Path]) -> None:
+        super().__init__(model, files)
+        self.images = [image for folder in files for image in self.read(folder)]
+
+    def model(self, name: str, classes: int = 0, *, lora: bool, seed: int = 0) -> Model:
+        return ImageModel(name, self.images, classes, lora=lora, seed=seed)
+
+    def read(self, file: Path) -> list[str]:
+        return sorted(map(str, file.glob("*/*")))
+
+    def write(self, file: Path, records: Sequence[str]) -> None:
+        for at, image in enumerate(map(Path, records)):
+            (file / image.parent.name).mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(image, file / image.parent.name / f"{at}{image.suffix}")
+
+    def labels(self, record: str) -> list[str]:
+        return [Path(record).parent.name]
+
+    def example(self, record: str) -> Example:
+        return {"inputs": [self.images.index(record)], "targets": list(map(self.classes.index, self.labels(record)))}
+
+
+class Entities(Labelled):
     """CoNLL: a word, a tab and its tag. A word's first token answers."""
 
-    head, score_name, separator = Head.TOKEN_CLS, "entity F1", "\n\n"
+    head, score_name, suffix, separator = Head.TOKEN_CLS, "entity F1", ".conll", "\n\n"
 
     def labels(self, record: str) -> list[str]:
         return [line.split("\t")[1] for line in record.split("\n")]
@@ -95,10 +178,7 @@ class Entities(Task):
         tags = dict(enumerate(map(self.classes.index, self.labels(record))))
         return {"inputs": encoded.input_ids, "targets": [tags.pop(word, IGNORED) for word in encoded.word_ids()]}
 
-    def score(self, model: Model, examples: Sequence[Example]) -> float:
-        return float(importlib.import_module("seqeval.metrics").f1_score(*self.true_and_predicted(model, examples)))
-
-
-def task_of(model: str, files: Sequence[Path]) -> Task:
-    kinds: dict[str, type[Chat | Texts | Entities]] = {".jsonl": Chat, ".csv": Texts, ".conll": Entities}
-    return kinds[files[0].suffix](model, files)
+    def score(self, answers: Sequence[Answer]) -> float:
+        true = [[self.classes[at] for at in targets] for _, targets in answers]
+        predicted = [[self.classes[at] for at in logits.argmax(-1)] for logits, _ in answers]
+        return float(importlib.import_module("seqeval.metrics").f1_score(true, predicted))

@@ -1,110 +1,173 @@
-"""How good is a federated model, beside each site alone and beside pooled training with PEFT or Opacus?
+"""Measures drafted jobs on a suite, beside a pooled logistic head, pooled PEFT and each site alone.
 
-Each file is a site. Some records of each are kept from all training, and transformers scores every model on them.
-Tributary runs with its defaults. The pooled run sees as many examples as the whole federation.
+Each result is kept in --work, so the same command resumes. See docs/reference/fine-tuning-quality.md.
 """
 
 import argparse
+import hashlib
 import importlib
-import itertools
 import json
-import random
+import os
+import shutil
+import statistics
 import subprocess
-import tempfile
+import sys
+import time
+from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
+from typing import Any
 
-from peft_model import Head, Model, PrivateModel, batches, torch
-from peft_tasks import task_of
+import quality_pooled
+from peft_model import Head, torch, transformers
+from peft_tasks import Classification
+from quality_suite import SUITE, Study
 
-DELTA = 1e-5
+Json = dict[str, Any]
+
+COLUMNS = {
+    "federated": "federated",
+    "logistic": "pooled logistic head",
+    "peft": "pooled PEFT",
+    "alone": "each site alone",
+    "time": "head-only job's time over encoding once",
+}
 
 
-class Comparison:
-    def __init__(self, options: argparse.Namespace) -> None:
-        self.options = options
-        self.task = task_of(options.model, options.files)
-        self.training: dict[str, list[str]] = {}
-        kept = []
-        for file in options.files:
-            records = [each for each in self.task.read(file) if not options.longest or len(each) <= options.longest]
-            random.Random(0).shuffle(records)
-            kept += records[: options.validation]
-            self.training[file.name] = records[options.validation :][: options.records]
-        self.validation = list(map(self.task.example, kept))
+def overlaid(job: Json, keys: Json) -> Json:
+    """As a JSON merge patch: objects are merged, and null removes a key."""
+    merged = job | {key: overlaid(job.get(key, {}), value) if isinstance(value, dict) else value for key, value in keys.items()}
+    return {key: value for key, value in merged.items() if value is not None}
 
-    def report(self, name: str, seed: int, model: Model) -> None:
-        print(f"{name}, seed {seed}: {self.task.score_name} {self.task.score(model, self.validation):.4f}", flush=True)
 
-    def pooled(self, seed: int) -> None:
-        options, chance = self.options, random.Random(seed)
-        examples = [self.task.example(record) for records in self.training.values() for record in records]
-        size = options.batch or (4 if self.task.head is Head.CAUSAL_LM else 16)
-        # By default, a site passes over its data at most once in a round.
-        steps = options.rounds * sum(min(options.steps * size, len(each)) for each in self.training.values()) // size
-        if options.epsilon:
-            share = size / len(examples)
-            noise = importlib.import_module("opacus.accountants.utils").get_noise_multiplier(
-                target_epsilon=options.epsilon, target_delta=DELTA, sample_rate=share, steps=steps, accountant="prv"
-            )
-            model: Model = PrivateModel(options.model, len(self.task.classes), noise, size, seed)
-            drawn = [[each for each in examples if chance.random() < share] for _ in range(steps)]
-        else:
-            model = Model(options.model, self.task.head, len(self.task.classes), lora=True, seed=seed)
-            drawn = list(itertools.islice(batches(examples, size, chance), steps))
-        optimizer = model.optimizer(options.rate)
-        for batch in drawn:
-            model.step(batch, optimizer)
-        self.report(f"pooled, {steps} steps of {size}", seed, model)
+def remove_data_and_models(folder: Path) -> None:
+    for directory in filter(Path.is_dir, list(folder.iterdir())):
+        shutil.rmtree(directory)
 
-    def simulated(self, sites: list[str], seed: int) -> None:
-        options = self.options
-        # The least validation set of its own, so that it trains on what the pooled run does.
-        data: dict[str, object] = {"held-out-share": 0.01}
-        if self.task.classes:
-            data["classes"] = self.task.classes
-        job = {"name": "quality", "rounds": options.rounds, "model": {"from": options.model}, "data": data}
-        job |= {"seed": seed, "evaluate": {"every": options.rounds}}
-        if options.epsilon:
-            job["privacy"] = {"protect": "record", "epsilon": options.epsilon, "delta": DELTA}
-        with tempfile.TemporaryDirectory() as name:
-            work = Path(name)
-            (work / "job.yaml").write_text(json.dumps(job | options.job))
-            (work / "sites").mkdir()
-            for site in sites:
-                self.task.write(work / "sites" / site, self.training[site])
-            for words in ("simulate --job job.yaml --data sites --out run", "model export --model run --format safetensors --out merged"):
-                subprocess.run([options.tributary.resolve(), *words.split()], cwd=work, check=True, stdout=2)
-            model = Model(str(work / "merged"), self.task.head, lora=False)
-            self.report("federated" if len(sites) > 1 else f"{sites[0]} alone", seed, model)
+
+class Row:
+    """One task of the suite. Each run has a folder with its job, its log and its result."""
+
+    def __init__(self, name: str, options: argparse.Namespace) -> None:
+        self.name, self.options = name, options
+        self.study: Study = SUITE[name](options.data.resolve())
+        self.task = self.study.task
+        self.failed = False
+        settings = json.dumps([str(options.tributary.resolve()), options.job], sort_keys=True)
+        self.ours = f"{options.label}-{hashlib.sha256(settings.encode()).hexdigest()[:8]}"
+
+    def tributary(self, folder: Path, words: str) -> Json:
+        """Runs the program, and returns the seconds that it took."""
+        began, used = time.monotonic(), sum(os.times()[2:4])
+        with (folder / "log").open("a") as log:
+            subprocess.run([self.options.tributary.resolve(), *words.split()], cwd=folder, check=True, stdout=log, stderr=log)
+        return {"elapsed": time.monotonic() - began, "processor": sum(os.times()[2:4]) - used}
+
+    def simulate(self, sites: Sequence[str], keys: Json, workers: int, seed: int, folder: Path) -> Json:
+        """The draft is always that of all sites, so that a lone site's model has all classes."""
+        for directory, names in (("all", list(self.study.sites)), ("sites", sites)):
+            (folder / directory).mkdir()
+            for site in names:
+                self.task.write(folder / directory / (site + self.task.suffix), self.study.sites[site])
+        self.tributary(folder, f"job new --from all --model {self.task.base} --out job.yaml")
+        if keys:
+            draft = importlib.import_module("yaml").safe_load((folder / "job.yaml").read_text("utf-8"))
+            (folder / "job.yaml").write_text(json.dumps(overlaid(draft, keys)))
+        return self.tributary(folder, f"simulate --job job.yaml --data sites --partition by-file --out run --seed {seed} --workers {workers}")
+
+    def trained(self, sites: Sequence[str], seed: int, folder: Path) -> Json:
+        seconds = self.simulate(sites, self.options.job, self.options.cores, seed, folder)
+        self.tributary(folder, "model export --model run --format safetensors --out merged")
+        model = self.task.model(str(folder / "merged"), lora=False)
+        return {"seconds": seconds, **{name: self.task.scores(model, records) for name, records in self.study.scored.items()}}
+
+    def timed(self, seed: int, folder: Path) -> Json:
+        """A head-only job of one epoch encodes each record once, and does next to nothing else."""
+        drafted = self.options.job | {"model": self.options.job.get("model", {}) | {"tuning": {"kind": "head-only"}}}
+        seconds = {}
+        for name, keys in {"once": drafted | {"rounds": 1, "local": {"epochs": 1}}, "job": drafted}.items():
+            seconds[name] = self.simulate(list(self.study.sites), keys, 1, seed, folder)
+            (folder / "job.yaml").rename(folder / f"{name}-timed.yaml")
+            remove_data_and_models(folder)
+        return seconds
+
+    def results(self, run: str, measure: Callable[[int, Path], Json]) -> list[Json]:
+        """One for each seed that has been measured, now or earlier."""
+        results = []
+        for seed in self.options.seeds:
+            folder = self.options.work / self.name / run / f"seed-{seed}"
+            file = folder / "result.json"
+            if not file.exists() and not self.options.cached:
+                print(f"measuring {folder}", file=sys.stderr, flush=True)
+                shutil.rmtree(folder, ignore_errors=True)
+                folder.mkdir(parents=True)
+                try:
+                    file.with_suffix(".part").write_text(json.dumps(measure(seed, folder)))
+                except subprocess.CalledProcessError as failure:
+                    print(f"tributary {failure.cmd[1]} failed: see {folder / 'log'}", file=sys.stderr)
+                    self.failed = True
+                    continue
+                file.with_suffix(".part").replace(file)
+                remove_data_and_models(folder)
+            if file.exists():
+                results.append(json.loads(file.read_text()))
+        return results
+
+    def mean(self, values: Sequence[float], digits: int = 3) -> str:
+        if not values:
+            return "not measured"
+        spread = f" ± {statistics.stdev(values):.{digits}f}" if len(values) > 1 else ""
+        count = f" (n = {len(values)})" if len(values) < len(self.options.seeds) else ""
+        return f"{statistics.mean(values):.{digits}f}{spread}{count}"
+
+    def scores(self, run: str, measure: Callable[[int, Path], Json]) -> str:
+        found = [each["validation" if self.options.validation else "test"] for each in self.results(run, measure)]
+        score = self.mean([each["score"] for each in found])
+        if found and self.options.validation and self.task.head is not Head.CAUSAL_LM:
+            return f"{score}, loss {statistics.mean(each['loss'] for each in found):.3f}"
+        return score
+
+    def cell(self, column: str) -> str:
+        sites = list(self.study.sites)
+        if column == "federated":
+            return self.scores(f"{self.ours}/federated", partial(self.trained, sites))
+        if column == "alone":
+            return "; ".join(f"{site} {self.scores(f'{self.ours}/alone-{site}', partial(self.trained, [site]))}" for site in sites)
+        if column == "peft":
+            return self.scores(column, lambda seed, _: quality_pooled.lora(self.study, seed))
+        if not isinstance(self.task, Classification):
+            return ""
+        if column == "logistic":
+            return self.scores(column, lambda seed, _: quality_pooled.logistic(self.study, seed, self.options.work))
+        runs = self.results(f"{self.ours}/time", self.timed)
+        return "; ".join(f"{clock} {self.mean([run['job'][clock] / run['once'][clock] for run in runs], 2)}" for clock in ("elapsed", "processor"))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("model", help="a name on the Hugging Face hub")
-    parser.add_argument("files", nargs="+", type=Path, help=".jsonl, .csv or .conll")
-    parser.add_argument("--rounds", type=int, required=True)
-    parser.add_argument("--validation", type=int, required=True, help="records kept of each site")
-    parser.add_argument("--records", type=int, help="the most records that a site trains on")
-    parser.add_argument("--longest", type=int, help="leave out records of more characters")
+    parser.add_argument("--data", type=Path, required=True, help="the directory of the data sets")
+    parser.add_argument("--work", type=Path, required=True, help="where results are kept")
+    parser.add_argument("--tasks", nargs="+", choices=SUITE, default=list(SUITE))
+    parser.add_argument("--columns", nargs="+", choices=COLUMNS, default=list(COLUMNS))
     parser.add_argument("--seeds", type=int, nargs="+", default=[1, 2, 3])
-    parser.add_argument("--epsilon", type=float, help="train with DP-SGD")
-    parser.add_argument("--only", choices=["federated", "alone", "pooled"])
-    parser.add_argument("--job", type=json.loads, default={}, help="more keys of the job, as JSON")
-    parser.add_argument("--steps", type=int, default=10, help="pooled: for each site and round")
-    parser.add_argument("--batch", type=int, help="pooled: 4 conversations or 16 texts")
-    parser.add_argument("--rate", type=float, default=0.001, help="pooled: the learning rate")
+    parser.add_argument("--job", type=json.loads, default={}, help="keys to lay over each draft, as JSON; null removes one")
+    parser.add_argument("--validation", action="store_true", help="show validation scores in place of test scores, to choose settings")
+    parser.add_argument("--cached", action="store_true", help="measure nothing, and show what --work has")
     parser.add_argument("--tributary", type=Path, default=Path(__file__).resolve().parents[2] / "tributary")
+    parser.add_argument("--label", default="build", help="names Tributary's results: give another after you rebuild the program")
+    parser.add_argument("--cores", type=int, default=1)
     options = parser.parse_args()
-    torch.set_num_threads(1)
-    comparison = Comparison(options)
-    for seed in options.seeds:
-        if options.only in (None, "federated"):
-            comparison.simulated(list(comparison.training), seed)
-        if options.only in (None, "alone"):
-            for site in comparison.training:
-                comparison.simulated([site], seed)
-        if options.only in (None, "pooled"):
-            comparison.pooled(seed)
+    torch.set_num_threads(options.cores)
+    transformers.logging.set_verbosity_error()
+    transformers.logging.disable_progress_bar()
+    rows = [Row(name, options) for name in options.tasks]
+    table = [
+        ["task", "validation score" if options.validation else "test score", *(COLUMNS[each] for each in options.columns)],
+        ["---", "---", *["---:"] * len(options.columns)],
+        *([row.name, row.task.score_name, *map(row.cell, options.columns)] for row in rows),
+    ]
+    print("\n".join(f"| {' | '.join(cells)} |" for cells in table))
+    sys.exit(any(row.failed for row in rows))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,83 @@
+"""What a careful user gets from the pooled data, with scikit-learn or PEFT."""
+
+import importlib
+import itertools
+import math
+import random
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from peft_model import Head, batches, torch
+from peft_tasks import Classification, Scores
+from quality_suite import Study, split_off
+
+RIDGES = (0.1, 0.3, 1, 3, 10, 30, 100, 300, 1000, 3000)
+
+
+def held_out_and_training(study: Study, seed: int) -> tuple[list[str], list[str]]:
+    """Like a job, a peer makes its choices on a tenth of the sites' records. Here that is a tenth of each class."""
+    records = random.Random(seed).sample(study.pooled, len(study.pooled))
+    if isinstance(study.task, Classification):
+        records.sort(key=study.task.labels)
+    return split_off(records, 10)
+
+
+def encoded(study: Study, file: Path) -> dict[str, Any]:
+    """What a new head reads of each record. The file keeps it for other seeds and tasks."""
+    vectors: dict[str, Any] = torch.load(file) if file.exists() else {}
+    missing = sorted({*study.pooled, *study.validation, *study.test} - vectors.keys(), key=lambda record: (len(record), record))
+    if missing:
+        model = study.task.model(study.task.base, len(study.task.classes), lora=False)
+        model.network.classifier = torch.nn.Identity()
+        with torch.no_grad():
+            for at in range(0, len(missing), 16):
+                batch = missing[at : at + 16]
+                vectors.update(zip(batch, model.answers(list(map(study.task.example, batch)))[0][:, 0], strict=True))
+        torch.save(vectors, file.with_suffix(".part"))
+        file.with_suffix(".part").replace(file)
+    return vectors
+
+
+def logistic(study: Study, seed: int, work: Path) -> dict[str, Scores]:
+    task = study.task
+    assert isinstance(task, Classification)
+    vectors = encoded(study, work / f"{Path(task.base).name}.vectors")
+    held_out, training = held_out_and_training(study, seed)
+
+    def table(records: Sequence[str]) -> tuple[Any, list[int]]:
+        return torch.stack([vectors[each] for each in records]).double().numpy(), [task.classes.index(task.labels(each)[0]) for each in records]
+
+    def scores(head: Any, records: Sequence[str]) -> Scores:
+        features, targets = table(records)
+        shares = torch.full((len(records), len(task.classes)), 1e-9).double()  # a class may have no training record
+        shares[:, head.classes_] += torch.from_numpy(head.predict_proba(features))
+        return task.scores_of(list(zip(shares.log()[:, None], torch.tensor(targets)[:, None], strict=True)))
+
+    regression = importlib.import_module("sklearn.linear_model").LogisticRegression
+    with importlib.import_module("threadpoolctl").threadpool_limits(torch.get_num_threads()):
+        heads = [regression(alpha=ridge, max_iter=1000).fit(*table(training)) for ridge in RIDGES]
+    best = min(heads, key=lambda head: scores(head, held_out)["loss"])
+    return {name: scores(best, records) for name, records in study.scored.items()}
+
+
+def lora(study: Study, seed: int) -> dict[str, Scores]:
+    """The rate falls linearly, as with transformers' Trainer. The epoch with the best score is kept, and the loss breaks ties."""
+    task = study.task
+    generates = task.head is Head.CAUSAL_LM
+    epochs, size = (3, 4) if generates else (6, 16)
+    held_out, training = held_out_and_training(study, seed)
+    model = task.model(task.base, len(task.classes), lora=True, seed=seed)
+    steps, stream = math.ceil(len(training) / size), batches(list(map(task.example, training)), size, random.Random(seed))
+    optimizer = model.optimizer(0.001)
+    schedule = torch.optim.lr_scheduler.LinearLR(optimizer, 1.0, 0.0, epochs * steps)
+    checkpoints = {}
+    for _ in range(epochs):
+        for batch in itertools.islice(stream, steps):
+            model.step(batch, optimizer)
+            schedule.step()
+        scores = task.scores(model, held_out)
+        checkpoints[0 if generates else -scores["score"], scores["loss"]] = [tensor.detach().clone() for tensor in model.trained]
+    for tensor, best in zip(model.trained, checkpoints[min(checkpoints)], strict=True):
+        tensor.data = best
+    return {name: task.scores(model, records) for name, records in study.scored.items()}
