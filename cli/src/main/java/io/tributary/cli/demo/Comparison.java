@@ -61,14 +61,14 @@ final class Comparison implements AutoCloseable {
     return scores(site, List.of(data.get(site)), weights);
   }
 
-  /** The loss on all sites' held-out examples, each site counting as in the federation. */
+  /** The loss on all sites' held-out examples. */
   double unionLoss(float[] weights) {
     List<HeldOutLoss> losses =
         data.keySet().stream()
             .map(site -> evaluated(site, List.of(data.get(site)), weights))
             .map(each -> new HeldOutLoss(each.lossTotal(), each.exampleCount()))
             .toList();
-    return HeldOutLoss.together(losses, job).loss();
+    return HeldOutLoss.union(losses).loss();
   }
 
   private LocalEvaluation evaluated(String shownAs, Collection<SiteData> sites, float[] weights) {

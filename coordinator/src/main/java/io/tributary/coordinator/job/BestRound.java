@@ -67,12 +67,13 @@ public final class BestRound {
         reports(beside)
             .collect(
                 Collectors.toMap(RoundRecord.SiteLoss::site, RoundRecord.SiteLoss::exampleCount));
-    List<HeldOutLoss> shared =
-        reports(of)
-            .filter(site -> site.exampleCount().equals(others.get(site.site())))
+    List<RoundRecord.SiteLoss> shared =
+        reports(of).filter(site -> site.exampleCount().equals(others.get(site.site()))).toList();
+    List<HeldOutLoss> compared =
+        (shared.isEmpty() ? reports(of) : shared.stream())
             .map(site -> new HeldOutLoss(site.loss() * site.exampleCount(), site.exampleCount()))
             .toList();
-    return shared.isEmpty() ? of.heldOut().loss() : HeldOutLoss.together(shared, job).loss();
+    return compared.isEmpty() ? of.heldOut().loss() : HeldOutLoss.together(compared, job).loss();
   }
 
   private static Stream<RoundRecord.SiteLoss> reports(RoundRecord record) {
@@ -126,28 +127,10 @@ public final class BestRound {
     if (!completed || best == null) {
       return null;
     }
-    return Stream.of(
-            earlierBest(),
-            cutLoss(kept(true).orElseThrow()),
-            notConverged().map(why -> "warning: " + why).orElse(null))
+    return Stream.of(earlierBest(), notConverged().map(why -> "warning: " + why).orElse(null))
         .filter(Objects::nonNull)
         .reduce((one, other) -> one + "; " + other)
         .orElse(null);
-  }
-
-  private static String cutLoss(RoundRecord kept) {
-    double plain =
-        reports(kept).mapToDouble(site -> site.loss() * site.exampleCount()).sum()
-            / reports(kept).mapToLong(RoundRecord.SiteLoss::exampleCount).sum();
-    return kept.heldOut().loss() == null
-            || kept.heldOut().sites().isEmpty()
-            || Math.abs(kept.heldOut().loss() - plain) <= plain / 10
-        ? null
-        : String.format(
-            Locale.ROOT,
-            "sites differ much, and the validation loss is bounded against malicious clients: as they reported"
-                + " it, it is %.4f (aggregation.max-share: none counts it so)",
-            plain);
   }
 
   private String earlierBest() {
@@ -167,7 +150,12 @@ public final class BestRound {
                     " beside %.4f of round %d",
                     latest.heldOut().loss(),
                     latest.round()));
+    boolean looksWorse =
+        latest.heldOut().loss() != null && latest.heldOut().loss() < best.heldOut().loss();
     return losses
+        + (looksWorse
+            ? " (rounds are compared on the same sites, and within the job's bounds)"
+            : "")
         + (job.keep() == JobSpec.Keep.BEST
             ? ": its model is the finished one"
             : job.local() != null && job.local().classWeights() != null

@@ -271,7 +271,7 @@ final class RoundHistory {
           new RoundRecord.SiteLoss(
               entry.getKey().value(), state.label(), reason(state), loss, exampleCount, scores));
     }
-    HeldOutLoss.Sum loss = HeldOutLoss.together(reports, context.spec());
+    HeldOutLoss.Sum loss = HeldOutLoss.union(reports);
     long asked = // a report that failed a check is no answer: else one liar's could stand for all
         evaluation.tasks().values().stream()
             .filter(task -> !(task.state() instanceof SiteState.Refused no) || no.failedCheck())

@@ -154,12 +154,11 @@ public record RoundRecord(
   }
 
   /**
-   * The loss on the union of the sites' held-out bytes, of which no site counts for more than
-   * {@code aggregation.max-share}.
+   * The loss on the union of the sites' validation examples, as they reported it.
    *
    * @param loss absent if fewer reported than {@code round.evaluation-quorum}
-   * @param lossTotal over all reports, as far as they count
-   * @param exampleCount over all reports, as far as they count
+   * @param lossTotal over all reports
+   * @param exampleCount over all reports
    * @param reason why the evaluation closed, and why there is no loss
    * @param sites every site that was asked
    * @param scores on the union of all reports' examples, by exact sums and without bounds; absent
@@ -174,6 +173,23 @@ public record RoundRecord(
       List<SiteLoss> sites,
       Scores scores,
       Statistics statistics) {
+    /** Earlier releases stored a bounded loss. The sites' reports beside it give the true one. */
+    public HeldOut {
+      double total = 0;
+      long count = 0;
+      for (SiteLoss site : sites == null ? List.<SiteLoss>of() : sites) {
+        if (site.loss() != null && site.exampleCount() != null) {
+          total += site.loss() * site.exampleCount();
+          count += site.exampleCount();
+        }
+      }
+      if (loss != null && count > 0 && Math.abs(total / count - loss) > 1e-9 * loss) {
+        loss = total / count;
+        lossTotal = total;
+        exampleCount = count;
+      }
+    }
+
     /** Who has answered for statistics, who has not, and what they have together. */
     public String statisticsText() {
       return sites.stream()

@@ -61,9 +61,14 @@ public record HeldOutLoss(
     }
   }
 
+  /** The true loss on all the sites' examples, which is the one that people are shown. */
+  public static Sum union(List<HeldOutLoss> reports) {
+    return together(reports, Double.POSITIVE_INFINITY);
+  }
+
   /**
-   * The loss of a job's sites together. Its cohort bounds them however few have reported, and so
-   * does their own number.
+   * The loss that chooses a job's best round, within its bounds on sites. Its cohort bounds them
+   * however few have reported, and so does their own number.
    *
    * @param reports in an order that depends on nothing but the sites
    */
@@ -78,7 +83,7 @@ public record HeldOutLoss(
   /**
    * The loss of several sites together: on the union of their examples, but that no site counts for
    * more than a share of them, nor with more than {@link #MOST_MEDIANS} an example. Without these
-   * bounds one lying site would own the loss in the records.
+   * bounds one lying site would choose the best round.
    *
    * @param reports in an order that depends on nothing but the sites
    * @param share infinite for the plain union

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -68,5 +69,20 @@ class BestRoundTest {
                 .orElseThrow()
                 .round())
         .isEqualTo(1);
+  }
+
+  @Test
+  void theBoundedLossChoosesTheRoundButTheTrueOneIsShown() {
+    JobSpec four = Kinds.with(JOB, "round", RoundRules.builder().cohort(4).build());
+    BestRound best = new BestRound(four, List.of(round(1, 1, 1, 1, 97), round(2, 2, 2, 2, 2)));
+    assertThat(best.kept(true).orElseThrow().heldOut().loss()).isEqualTo(25);
+    assertThat(best.remark(true)).contains("25.0000", "within the job's bounds");
+  }
+
+  @Test
+  void aBoundedLossThatAnEarlierReleaseStoredIsReadAsTheTrueOne() {
+    RoundRecord.HeldOut stored =
+        new RoundRecord.HeldOut(1.5, 60, 40, "", round(1, 1, 1, 1, 97).heldOut().sites());
+    assertThat(List.of(stored.loss(), stored.lossTotal())).containsExactly(25.0, 1000.0);
   }
 }
