@@ -973,6 +973,7 @@ class Federation:
     def follow(self, job, quiet=False):
         """Prints each round until the job ends, and returns its `Run`. Ctrl-C leaves the job running."""
         seen, heard, last = 0, None, None
+        said: list[str] = []
         while True:
             try:
                 about = self._ask("GET", "jobs", job)
@@ -981,6 +982,10 @@ class Federation:
                     seen += 1
                     if not quiet and record["outcome"] != "aborted":
                         print(_line(_row(record, {})), flush=True)
+                for note in about.get("notes", []):
+                    if not quiet and note not in said:
+                        print(note, flush=True)
+                said = about.get("notes", [])
                 news = status.get("reason") or state
                 if _state(about["job"]) == "waiting" or "waiting" in status:  # an older coordinator has only that
                     news = f"waiting ({status.get('reason') or 'waits for sites'})"

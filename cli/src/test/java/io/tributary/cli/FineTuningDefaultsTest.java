@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
@@ -236,5 +238,64 @@ class FineTuningDefaultsTest {
     here.run(0, "simulate --job ~draft.yaml --data ~stars --rounds 1 --out ~run");
     assertThat(here.json("evaluate --model ~run --data ~stars/a.csv").path("records").asInt())
         .isEqualTo(30);
+  }
+
+  @Test
+  void sitesCountInFullUnlessTheJobStatesItsAggregation() throws IOException {
+    assertThat(job("", CLASSES).aggregation()).isEqualTo(AggregationRules.UNBOUNDED);
+    assertThat(job("", CLASSES + ", aggregation: {rule: weighted-mean}").aggregation())
+        .isEqualTo(AggregationRules.DEFAULT);
+    String masked = CLASSES + ", privacy: {masked: true}";
+    assertThat(job("", masked).update().maxWeight()).isGreaterThan(1_000_000);
+    assertThat(job("", masked + ", update: {max-weight: 50}").update().maxWeight()).isEqualTo(50);
+  }
+
+  @Test
+  void aJobKeepsItsBestRoundWhereTheLossCanTell() throws IOException {
+    assertThat(job("", CLASSES).keep()).isEqualTo(JobSpec.Keep.BEST);
+    for (String keys : List.of(DP_SGD, "keep: last", "local: {class-weights: {bad: 9}}")) {
+      assertThat(job("", CLASSES + ", " + keys).keep()).isNotEqualTo(JobSpec.Keep.BEST);
+    }
+  }
+
+  @Test
+  void aJobOfTheLastReleaseKeepsItsStepsAndBounds() throws IOException {
+    JobSpec stored = job("", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
+    JobSpec today = job("", CLASSES);
+    assertThat(StoredJobs.continued(here.directory().resolve("job.yaml"), today, name -> stored))
+        .isEqualTo(stored)
+        .isNotEqualTo(today);
+  }
+
+  @Test
+  void fallbacksSurviveTheWireACloneAndARestartButChangeNoStatedKey() throws IOException {
+    Path file = here.directory().resolve("job.yaml");
+    Submission open = StoredJobs.withFallbacks(file, job("", CLASSES));
+    JobSpec oldest = open.choices().get(open.fallbacks().size());
+    assertThat(oldest.model().head().poolsDirectly()).isFalse();
+    assertThat(oldest.local().epochs()).isOne();
+    assertThat(Submission.read(open.toJson(), "the job")).isEqualTo(open);
+    assertThat(StoredJobs.continued(file, open.job(), name -> oldest)).isEqualTo(oldest);
+    assertThat(JobChanges.apply(open, List.of(), Map.of("rounds", "7")).fallbacks())
+        .contains(Kinds.with(oldest, "rounds", 7));
+    assertThat(StoredJobs.withFallbacks(file, job("pooling: mean", CLASSES)).choices())
+        .allMatch(job -> job.model().head().poolsDirectly());
+  }
+
+  @Test
+  void aTaggersOldestFallbackHasNoPrior() throws IOException {
+    Submission tagger =
+        StoredJobs.withFallbacks(
+            here.directory().resolve("job.yaml"), job("", "data: {entities: [PER]}"));
+    assertThat(tagger.fallbacks()).last().matches(job -> job.model().head().prior() == null);
+  }
+
+  @Test
+  void aCloneWithDpSgdDropsTheDefaultsThatDoNotGoWithIt() throws IOException {
+    JobSpec clone =
+        JobChanges.apply(
+            job("", CLASSES), List.of(), Map.of("privacy", DP_SGD.substring("privacy: ".length())));
+    assertThat(clone.local().steps()).isEqualTo(10);
+    assertThat(clone.keep()).isNull();
   }
 }

@@ -26,7 +26,7 @@ class JobNewTextsTest {
                 .filter(line -> !line.startsWith("#")))
         .containsExactly(
             "name: reviews",
-            "rounds: 10",
+            "rounds: 3",
             "model: {from: sentence-transformers/all-MiniLM-L6-v2, tuning: {kind: lora}}",
             "data: {classes: [bad, good]}");
   }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -43,12 +44,14 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Iterator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asks a running coordinator through its admin API, found by its home or its address: {@code
@@ -59,6 +62,7 @@ public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final int MAX_UPLOAD_QUESTIONS = 200;
   private static final String FORBIDDEN = " (status 403)";
+  private static final String NO_FALLBACKS = "the coordinator keeps no fallbacks";
   private static final byte[] NOTHING = {};
 
   private final Path home; // on another machine: the person's directory
@@ -109,10 +113,60 @@ public final class AdminClient implements JobReader {
 
   /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
   public JobView submit(JobSpec job, LongConsumer uploaded) {
+    return submit(job, List.of(), uploaded);
+  }
+
+  /**
+   * The same with fallbacks: if a site is too old for the job, the first that all sites can do
+   * runs.
+   */
+  public JobView submit(JobSpec job, List<JobSpec> fallbacks, LongConsumer uploaded) {
     if (job.model().base() != null) {
       upload(job.model().base(), uploaded);
     }
-    return as(post("/v1/jobs", job.toJson()), JobView.class);
+    return as(offer("/v1/jobs", new Submission(job, fallbacks)), JobView.class);
+  }
+
+  /** An older coordinator takes no fallbacks, so it gets the first job that it can read. */
+  private JsonNode offer(String path, Submission submission) {
+    Iterator<JobSpec> plain = submission.choices().iterator();
+    byte[] body = submission.toJson();
+    JobSpec sent = submission.job();
+    while (true) {
+      try {
+        JsonNode answer = post(path, body);
+        if (!sent.equals(submission.job())) {
+          LoggerFactory.getLogger(AdminClient.class)
+              .warn(
+                  "The job takes earlier defaults for {}, because the coordinator is of an older release.",
+                  String.join(", ", submission.changedKeys(sent)));
+        }
+        return answer;
+      } catch (UserErrorException e) {
+        if (submission.fallbacks().isEmpty()
+            || !plain.hasNext()
+            || !e.getMessage().contains("unknown key ")) {
+          throw e;
+        }
+        sent = plain.next();
+        body = sent.toJson();
+      }
+    }
+  }
+
+  /** The fallbacks of a job that are older than what it runs with. */
+  public List<JobSpec> fallbacks(String name) {
+    try {
+      return Submission.read(
+              get(path(name) + "/fallbacks").toString().getBytes(StandardCharsets.UTF_8),
+              "job " + name)
+          .fallbacks();
+    } catch (UserErrorException e) {
+      if (e.getMessage().equals(NO_FALLBACKS)) {
+        return List.of();
+      }
+      throw e;
+    }
   }
 
   /**
@@ -176,8 +230,13 @@ public final class AdminClient implements JobReader {
 
   /** Asks every connected site whether it could take part in a job. */
   public SortedMap<String, SiteCheck> check(JobSpec job) {
+    return check(job, List.of());
+  }
+
+  /** The same for the job or fallback that would run now. */
+  public SortedMap<String, SiteCheck> check(JobSpec job, List<JobSpec> fallbacks) {
     SortedMap<String, SiteCheck> answers = new TreeMap<>();
-    post("/v1/check", job.toJson())
+    offer("/v1/check", new Submission(job, fallbacks))
         .properties()
         .forEach(site -> answers.put(site.getKey(), as(site.getValue(), SiteCheck.class)));
     return answers;
@@ -356,6 +415,8 @@ public final class AdminClient implements JobReader {
     } else if (code == 404 && path.matches("/v1/jobs/[^/]+/(fetch|delete)")) {
       return failed(
           "the coordinator must upgrade Tributary: it can neither send nor delete a job's files");
+    } else if (code == 404 && path.matches("/v1/jobs/[^/]+/fallbacks")) {
+      return failed(NO_FALLBACKS);
     } else if (code == 400 && message.contains("unknown key ")) { // this version has read the job
       return failed("the coordinator must upgrade Tributary, for it answers: " + message);
     }

@@ -4,8 +4,10 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.Membership;
+import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.job.JobSummary;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -43,6 +45,17 @@ public final class CoordinatorProcess {
       Optional<JobSpec> job,
       Clock clock,
       Consumer<CoordinatorServer> started) {
+    return run(config, options, job, List.of(), clock, started);
+  }
+
+  /** The same with the job's fallbacks, as in {@link Jobs#submit(JobSpec, List, String)}. */
+  public static Optional<JobSummary> run(
+      CoordinatorConfig config,
+      CoordinatorServer.StartOptions options,
+      Optional<JobSpec> job,
+      List<JobSpec> fallbacks,
+      Clock clock,
+      Consumer<CoordinatorServer> started) {
     CountDownLatch ended = new CountDownLatch(1);
     CompletableFuture<Void> told = new CompletableFuture<>();
     CoordinatorServer server =
@@ -62,7 +75,7 @@ public final class CoordinatorProcess {
       Runtime.getRuntime().addShutdownHook(onSignal);
       started.accept(server);
       CompletableFuture<JobSummary> end =
-          job.map(spec -> endOf(server, spec)).orElseGet(CompletableFuture::new);
+          job.map(spec -> endOf(server, spec, fallbacks)).orElseGet(CompletableFuture::new);
       CompletableFuture<Void> done = end.thenCompose(summary -> server.idle());
       CompletableFuture<Void> failure =
           server
@@ -83,9 +96,10 @@ public final class CoordinatorProcess {
     }
   }
 
-  private static CompletableFuture<JobSummary> endOf(CoordinatorServer server, JobSpec job) {
-    Jobs jobs = server.jobs();
-    return jobs.submitOrGoOn(job).thenCompose(view -> jobs.ended(view.job()));
+  private static CompletableFuture<JobSummary> endOf(
+      CoordinatorServer server, JobSpec job, List<JobSpec> fallbacks) {
+    ServedJobs jobs = server.servedJobs();
+    return jobs.submitOrGoOn(job, fallbacks).thenCompose(view -> jobs.ended(view.job()));
   }
 
   private static void awaitQuietly(CountDownLatch ended) {

@@ -33,6 +33,7 @@ import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.scheduling.OwnerThread;
+import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.internal.sites.CertificateDesk;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.LedgerException;
@@ -360,6 +361,10 @@ public final class CoordinatorServer implements AutoCloseable {
   /** Where jobs are submitted and asked about. */
   public Jobs jobs() {
     return core.jobs();
+  }
+
+  ServedJobs servedJobs() {
+    return core.servedJobs();
   }
 
   /**

@@ -39,6 +39,15 @@ public interface Jobs extends JobDesk {
   }
 
   /**
+   * The same with fallbacks: if a site is too old for the job, the first that all sites can do
+   * runs.
+   */
+  default CompletableFuture<JobView> submit(
+      JobSpec job, List<JobSpec> fallbacks, String submitter) {
+    return submit(job, submitter);
+  }
+
+  /**
    * Submits a job, or goes on with it if this very job was submitted before and has not ended. One
    * that is paused stays so.
    *

@@ -6,9 +6,15 @@ import com.google.protobuf.ByteString;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
+import io.tributary.common.base.NewDefault;
+import io.tributary.common.base.Submission;
+import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.ReceiptSigner;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Caller;
@@ -28,6 +34,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -457,5 +464,97 @@ class LostSitesTest {
     assertThat(Files.readAllLines(events))
         .filteredOn(line -> line.contains("waits for north"))
         .hasSize(2);
+  }
+
+  private Site connectOlder(String name) {
+    return new Site(
+        name, Caller.KNOWN.stream().filter(each -> !each.equals(Caller.MIN_PASSES)).toList(), null);
+  }
+
+  /** Submits a language model's job, whose default steps an older site cannot follow. */
+  private Submission fineTune(String keys) throws IOException {
+    BaseModel base = new BaseModel("a", null, Sha256.hex(new byte[1]), 1, false, false);
+    Files.write(base.in(Files.createDirectories(home.resolve("bases"))), new byte[1]);
+    TransformerConfig model =
+        new TransformerConfig(256, 16, 1, 2, 24, 16).edit().base(base).build();
+    String yaml = "{name: tuned, rounds: 2, model: {from: a}, %s}".formatted(keys);
+    UnresolvedJob job =
+        UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), "the job").orElseThrow();
+    Submission both =
+        new Submission(
+            job.resolved(model, null, enrolled::size),
+            List.of(
+                job.without(NewDefault.Release.D3DFAFFE.unknownToSites())
+                    .resolved(model, null, enrolled::size)));
+    now(core.jobs().submit(both.job(), both.fallbacks(), "operator lead"));
+    return both;
+  }
+
+  @Test
+  void aJobTakesTheDefaultsOfAnOlderSiteThatConnectsLast() throws IOException {
+    start(Membership.Mode.ONE_JOB, "north", "south", "west");
+    Submission job = fineTune("");
+    connect("north");
+    connect("south");
+    timer.advance(120_000);
+    assertThat(view("tuned").reason()).startsWith("waits for west");
+    Site west = connectOlder("west");
+    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.fallbacks().get(0));
+    assertThat(west.trainings()).isOne();
+    assertThat(now(core.jobs().show("tuned")).notes().get(0))
+        .contains("local.site-steps.min-passes", "older release at west.");
+  }
+
+  @Test
+  void anAbsentOlderSiteIsRememberedThroughARestart() throws IOException {
+    serve("north", "south", "west");
+    connectOlder("west").leave();
+    serve();
+    connect("north");
+    connect("south");
+    Submission job = fineTune("");
+    timer.advance(30_000);
+    assertThat(view("tuned").state()).isEqualTo("queued");
+    timer.advance(job.job().round().startWaitMillis());
+    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.fallbacks().get(0));
+  }
+
+  @Test
+  void aSiteThatWasUpgradedWhileItWasAwayCostsNoDefault() throws IOException {
+    serve("north", "west");
+    connectOlder("west").leave();
+    connect("north");
+    Submission job = fineTune("");
+    timer.advance(DAY_MILLIS);
+    assertThat(connect("west").trainings()).isOne();
+    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.job());
+  }
+
+  @Test
+  void anOlderSiteThatTheJobDoesNotNameCostsNoDefault() throws IOException {
+    serve("north", "west");
+    connectOlder("west");
+    Site north = connect("north");
+    Submission job = fineTune("sites: [north]");
+    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.job());
+    assertThat(north.trainings()).isOne();
+  }
+
+  @Test
+  void aSiteThatNeverComesDelaysAFineTuningJobOnlyOnce() throws IOException {
+    serve("north", "south", "west");
+    Site north = connect("north");
+    connect("south");
+    timer.advance(fineTune("").job().round().startWaitMillis() + 60_000);
+    assertThat(north.trainings()).isOne();
+  }
+
+  @Test
+  void aJobThatIsStoppedInTheQueueEnds() throws IOException {
+    start(Membership.Mode.ONE_JOB, "north");
+    fineTune("");
+    var end = core.jobs().ended("tuned");
+    now(core.jobs().stop("tuned"));
+    assertThat(now(end).outcome()).isEqualTo("stopped");
   }
 }

@@ -3,7 +3,15 @@ package io.tributary.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tributary.common.model.FeedForwardRules;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.NormRules;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.simulation.LoopbackPort;
+import io.tributary.training.export.ModelExport;
+import io.tributary.training.export.WeightType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +45,31 @@ class UpgradeIT {
   @MethodSource("releasesWithStewards")
   void aStewardIsAskedByEitherVersionAndTablesGiveTheSameModel(Release release) throws Exception {
     succeeds("steward", release);
+  }
+
+  static Stream<Release> releasesThatFineTune() throws IOException {
+    return Release.all().stream().skip(2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("releasesThatFineTune")
+  void anUnchangedFineTuningJobRunsAtAnOlderSiteAndKeepsItsSimulation(Release release)
+      throws Exception {
+    TransformerConfig model =
+        new TransformerConfig(256, 16, 1, 2, 24, 64)
+            .edit()
+            .stack(Stack.ENCODER)
+            .norm(NormRules.Kind.LAYER_NORM, NormRules.Place.AFTER)
+            .feedForward(FeedForwardRules.of(FeedForwardRules.Kind.GELU_ERF))
+            .head(HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true))
+            .build();
+    Path encoder = directory.resolve("encoder");
+    ModelExport.plan("tiny", model, ModelExport.Format.SAFETENSORS, WeightType.F32, encoder)
+        .write(InitialWeights.create(model.layout(), 1), encoder);
+    Files.writeString(
+        Files.createDirectory(encoder.resolve("1_Pooling")).resolve("config.json"),
+        "{\"pooling_mode_mean_tokens\": true}");
+    succeeds("defaults", release);
   }
 
   private void succeeds(String script, Release release) throws Exception {

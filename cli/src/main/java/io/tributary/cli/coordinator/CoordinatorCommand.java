@@ -22,12 +22,15 @@ import io.tributary.common.store.Json;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
 import io.tributary.coordinator.CoordinatorServer;
+import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.store.SpoolEncryption;
+import io.tributary.training.jobs.StoredJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -126,10 +129,14 @@ final class CoordinatorCommand extends Noun {
               coordinator,
               new CoordinatorServer.StartOptions(discardDamaged, CrashPoint.NONE),
               spelled,
+              spelled
+                  .map(spec -> StoredJobs.withFallbacks(job, spec).fallbacks())
+                  .orElse(List.of()),
               Clock.systemUTC(),
               server -> {
                 PageWorker.serve(server);
                 PageLink.tell(out(), server.home(), open);
+                spelled.flatMap(spec -> new DataCoverage(spec).planned()).ifPresent(err()::println);
                 LiveLine.show(line(server, spelled));
               });
       LiveLine.finish();

@@ -6,6 +6,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.analysis.report.AnalysisReport;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -27,6 +28,7 @@ import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.training.jobs.JobChanges;
+import io.tributary.training.jobs.StoredJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,10 +130,20 @@ final class JobCommand extends Noun {
       Duration timeout = waiting.timeout();
       JobView job = start.get();
       if (!waiting.wanted) {
+        printNotes(job);
         return tell(job, JobTexts::line);
       }
       JobTexts.line(err(), job);
       return await(job.job(), timeout);
+    }
+
+    private void printNotes(JobView job) {
+      try {
+        jobs().job(job.job()).notes().forEach(note -> err().println(OneLine.ofEach(note)));
+      } catch (UserErrorException e) {
+        // The job was taken, so this must not look like a failure.
+        err().println("`tributary job show " + job.job() + "` says how much the job reads.");
+      }
     }
 
     final int await(String name, @Nullable Duration timeout) {
@@ -150,14 +162,18 @@ final class JobCommand extends Noun {
       return JobWatch.exitCode(job.job());
     }
 
-    final JobSpec read(Path job) {
-      return DefaultCohort.atSubmission(job, this::coordinator, Optional.ofNullable(config), err());
+    final Submission read(Path job) {
+      return StoredJobs.withFallbacks(
+          job,
+          DefaultCohort.atSubmission(job, this::coordinator, Optional.ofNullable(config), err()));
     }
 
-    final JobView submit(JobSpec job) {
+    final JobView submit(Submission submission) {
+      JobSpec job = submission.job();
       return coordinator()
           .submit(
               job,
+              submission.fallbacks(),
               bytes ->
                   LiveLine.show(
                       "uploading the base model: %d of %d MB"
@@ -192,8 +208,9 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      JobSpec spec = read(job);
-      Map<String, SiteCheck> checks = coordinator().check(spec);
+      Submission submission = read(job);
+      JobSpec spec = submission.job();
+      Map<String, SiteCheck> checks = coordinator().check(spec, submission.fallbacks());
       long able = checks.values().stream().filter(check -> check.refusal() == null).count();
       output.print(
           checks,
@@ -390,9 +407,12 @@ final class JobCommand extends Noun {
     public Integer call() {
       Usage.require(!print || !waiting.wanted, "--print submits nothing: leave out --wait");
       JobReader jobs = jobs();
-      JobSpec job = JobChanges.apply(jobs.spec(source), unset, changes(jobs));
+      JobSpec stored = jobs.spec(source);
+      List<JobSpec> fallbacks =
+          print || stored.model().base() == null ? List.of() : coordinator().fallbacks(source);
+      Submission job = JobChanges.apply(new Submission(stored, fallbacks), unset, changes(jobs));
       if (print) {
-        out().print(ConfigReader.toYaml(job));
+        out().print(ConfigReader.toYaml(job.job()));
         out().flush();
         return 0;
       }

@@ -112,6 +112,11 @@ final class JobTexts {
     if (status.waiting() != null) {
       out.println("it " + JobLine.waits(status.waiting()));
     }
+    job.notes().forEach(note -> out.println(OneLine.ofEach(note)));
+    if (JobViews.state(job.job()) == ShownState.RUNNING) {
+      JobLine.timeLeft(status)
+          .ifPresent(time -> out.println("Its rounds end in about " + time + "."));
+    }
     out.printf(Locale.ROOT, "%n%-24s %-10s %-12s %s%n", "site", "connected", "task", "");
     for (JobStatus.Site site : status.sites()) {
       out.printf(

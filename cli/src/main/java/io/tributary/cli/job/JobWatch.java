@@ -29,6 +29,8 @@ final class JobWatch {
   /** How long a coordinator may be away. */
   static final Duration PATIENCE = Duration.ofMinutes(5);
 
+  private static final int MAX_NEWS_LENGTH = 1_000;
+
   static final String EXIT_CODES =
       "Exit codes after waiting: 0 completed, 1 failed, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
 
@@ -81,7 +83,7 @@ final class JobWatch {
         "The job goes on. Follow it again with `tributary job wait " + job.job().job() + "`.");
     String silence = null;
     while (true) {
-      tellNews(job.status());
+      tellNews(job);
       if (JobViews.state(job.job()).isAtRest()) {
         return job;
       }
@@ -117,22 +119,27 @@ final class JobWatch {
 
   private String state(JobDetails job) {
     return switch (JobViews.state(job.job())) {
-      case QUEUED -> "queued behind other jobs";
+      case QUEUED ->
+          job.job().reason() == null ? "queued behind other jobs" : "queued: " + job.job().reason();
       case WAITING -> ShownState.WAITING + ": " + line.text(job.status());
       default -> line.text(job.status());
     };
   }
 
   /** Prints each round once, and why a site takes no part. */
-  private void tellNews(JobStatus status) {
+  private void tellNews(JobDetails job) {
+    JobStatus status = job.status();
     Set<String> lines = new LinkedHashSet<>();
     status.history().forEach(round -> lines.add(round(round, status)));
     status.sites().stream()
         .filter(site -> site.reason() != null)
         .forEach(site -> lines.add("site " + site.site() + ": " + site.reason()));
+    if (!JobViews.state(job.job()).isAtRest()) { // the result has its own notes
+      lines.addAll(job.notes());
+    }
     lines.stream()
         .filter(news -> !said.contains(news))
-        .forEach(news -> progress.println(OneLine.of(news)));
+        .forEach(news -> progress.println(OneLine.of(news, MAX_NEWS_LENGTH)));
     progress.flush();
     said = lines;
   }

@@ -4,6 +4,7 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.RoundRecord;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -73,7 +74,13 @@ public final class JobLine {
     long heard = TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - heardNanos);
     Optional<JobStatus> open = status.filter(job -> ShownState.of(job.state()).isUnderWay());
     return new Activity(
-        open.map(this::text).orElseGet(() -> "waiting for jobs, " + connected(there.sites(), 0)),
+        open.map(this::text)
+            .or(
+                () ->
+                    status
+                        .filter(job -> ShownState.of(job.state()) == ShownState.QUEUED)
+                        .map(JobStatus::reason))
+            .orElseGet(() -> "waiting for jobs, " + connected(there.sites(), 0)),
         open.filter(job -> !atWork(job).isEmpty()).isPresent(),
         seconds ->
             there.sites().isEmpty()
@@ -101,6 +108,28 @@ public final class JobLine {
         waiting.there(),
         waiting.needed(),
         TimeLeft.duration(TimeUnit.MILLISECONDS.toSeconds(waiting.millisLeft())));
+  }
+
+  /** Estimates from one status how long the rounds still take, by the pace of the slowest site. */
+  public static Optional<String> timeLeft(JobStatus status) {
+    double part =
+        status.sites().stream()
+            .filter(site -> site.state().equals("training") && site.total() != null)
+            .mapToDouble(site -> (double) site.done() / site.total())
+            .min()
+            .orElse(ShownState.of(status.state()) == ShownState.EVALUATING ? 1 : 0);
+    double inRound =
+        status.seconds() - status.history().stream().mapToDouble(RoundRecord::seconds).sum();
+    double ofRound =
+        status.history().stream()
+            .filter(round -> round.outcome().equals("committed"))
+            .mapToDouble(RoundRecord::seconds)
+            .reduce((earlier, later) -> later)
+            .orElse(part > 0 ? inRound / part : 0);
+    return status.round() == 0 || status.roundsAtMost() != null || ofRound <= 0
+        ? Optional.empty()
+        : Optional.of(
+            TimeLeft.duration(Math.round(ofRound * (status.rounds() - status.round() + 1 - part))));
   }
 
   /** Where a running job stands. */

@@ -13,6 +13,7 @@ import io.tributary.simulation.virtual.SimulationResult;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -40,6 +41,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private volatile long allSteps;
   private final LongAdder earlierSteps = new LongAdder(); // of the rounds before a resume
   private double stepsOfSite;
+  private Optional<String> reading = Optional.empty();
 
   /**
    * A display.
@@ -64,6 +66,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   }
 
   @Override
+  public void willRead(String sentence) {
+    reading = Optional.of(sentence);
+  }
+
+  @Override
   public void started(int sites, long smallestBytes, long largestBytes, long stepsOfRound) {
     this.sites = sites;
     allSteps = Math.round(rounds * stepsOfRound);
@@ -78,6 +85,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     if (objective == Objective.ANALYSIS) {
       return;
     }
+    reading.ifPresent(out::println);
     say(
         "Each row is measured on %s. A lower loss is better.",
         onTest ? "the test data" : "the sites' validation data");

@@ -16,6 +16,7 @@ import io.tributary.coordinator.workbench.WorkerProcess;
 import io.tributary.coordinator.workbench.WorkerProcess.Event;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.jobs.StoredJobs;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -160,6 +161,7 @@ public final class PageWorker {
     if (job.model().base() != null) {
       new HomeBases(Path.of(order.home())).require(job.model().base());
     }
-    return new String(job.toJson(), StandardCharsets.UTF_8);
+    return new String(
+        StoredJobs.withFallbacks(order.yaml(), Draft.SOURCE, job).toJson(), StandardCharsets.UTF_8);
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.ledger;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
 import java.util.List;
@@ -43,6 +44,11 @@ public abstract class ForwardingLedger implements Ledger {
   @Override
   public Optional<JobRow> jobNamed(String name) {
     return rows.jobNamed(name);
+  }
+
+  @Override
+  public void replaceJob(String runId, JobSpec spec) {
+    rows.replaceJob(runId, spec);
   }
 
   @Override

@@ -59,6 +59,11 @@ public record JobRow(
     return Digest.sha256(jobJson.toByteArray());
   }
 
+  /** The same run with other settings. */
+  JobRow with(JobSpec other) {
+    return new JobRow(runId, name, other, state, reason, pseudonymKey, submittedAt);
+  }
+
   /** The same in another state. */
   public JobRow in(JobState otherState, String otherReason) {
     return new JobRow(

@@ -109,6 +109,15 @@ final class JobTable {
         job.number());
   }
 
+  void replace(Stored job, JobSpec spec) {
+    known.remove(job.row().runId());
+    statements.update(
+        "UPDATE runs SET job = ?, checksum = ? WHERE number = ?",
+        spec.toJson(),
+        Statements.checksum(columns(job.row().with(spec))),
+        job.number());
+  }
+
   /** No job is in the state "", which stands for those that are not asked for. */
   private static Object[] inStates(Set<JobState> states, int more) {
     Object[] values = new Object[JobState.values().length + more];

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.ledger;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
 import java.util.List;
@@ -46,6 +47,9 @@ public interface Ledger extends AutoCloseable {
    * <p>When it moves to an ended state, its COMMITTED uploads become DISCARDED with this reason.
    */
   void setJobState(String runId, JobState state, String reason);
+
+  /** Replaces the settings of a job that has no model yet, and so no log that names them. */
+  void replaceJob(String runId, JobSpec spec);
 
   /** Keeps who has submitted a job. */
   void keepSubmitter(String runId, String name);

@@ -168,4 +168,11 @@ final class OrderRules {
       throw new IllegalStateException(message);
     }
   }
+
+  /** The log names a job's digest from its first model on. */
+  static void requireNoModel(Optional<ModelRow> head) {
+    if (head.isPresent()) {
+      throw new IllegalStateException("a job that has a model never changes");
+    }
+  }
 }

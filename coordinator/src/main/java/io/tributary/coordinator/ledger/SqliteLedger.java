@@ -2,6 +2,7 @@ package io.tributary.coordinator.ledger;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -267,6 +268,16 @@ public final class SqliteLedger implements Ledger {
   @Override
   public Optional<JobRow> jobNamed(String name) {
     return read(() -> jobs.named(name).map(JobTable.Stored::row));
+  }
+
+  @Override
+  public void replaceJob(String runId, JobSpec spec) {
+    writeTo(
+        runId,
+        job -> {
+          OrderRules.requireNoModel(log.head(job));
+          jobs.replace(jobs.find(runId).orElseThrow(), spec);
+        });
   }
 
   @Override

@@ -19,6 +19,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.ledger.AttemptRow.Phase;
 import java.util.ArrayList;
 import java.util.List;
@@ -328,5 +330,14 @@ abstract class JobContract extends LedgerContract {
 
   private static void breaks(org.assertj.core.api.ThrowableAssert.ThrowingCallable order) {
     assertThatIllegalStateException().isThrownBy(order);
+  }
+
+  @Test
+  void aQueuedRunTakesOtherSettings() {
+    ledger.addJob(run("words"));
+    JobSpec other = Kinds.with(run("words").spec(), "rounds", 77);
+    ledger.replaceJob(RUN, other);
+    assertThat(ledger.job(RUN).orElseThrow().jobJson().toByteArray()).isEqualTo(other.toJson());
+    assertThat(ledger.jobs()).extracting(JobRow::spec).containsExactly(other);
   }
 }

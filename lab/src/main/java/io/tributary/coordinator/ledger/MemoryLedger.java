@@ -1,5 +1,6 @@
 package io.tributary.coordinator.ledger;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.ledger.AttemptRow.Phase;
@@ -69,6 +70,13 @@ public final class MemoryLedger implements Ledger {
   @Override
   public synchronized Optional<JobRow> jobNamed(String name) {
     return jobs().stream().filter(job -> job.name().equals(name)).findFirst();
+  }
+
+  @Override
+  public synchronized void replaceJob(String runId, JobSpec spec) {
+    MemoryJob job = live(runId);
+    OrderRules.requireNoModel(job.head());
+    job.row = job.row.with(spec);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tributary.lab.faults;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.ledger.AnswerRow;
@@ -95,6 +96,11 @@ public final class LifeLedger implements Ledger {
   @Override
   public Optional<JobRow> jobNamed(String name) {
     return read(() -> rows.jobNamed(name));
+  }
+
+  @Override
+  public void replaceJob(String runId, JobSpec spec) {
+    change("replaceJob", () -> rows.replaceJob(runId, spec));
   }
 
   @Override

@@ -30,6 +30,7 @@ import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.RemoteSum;
@@ -97,6 +98,7 @@ public final class Simulation {
   private final long startNanos = System.nanoTime();
   private final List<RoundLine> lines = new ArrayList<>();
   private final BestRound best;
+  private final DataCoverage coverage;
   private long lineNanos = startNanos;
   private long lineTrainingNanos;
 
@@ -110,6 +112,7 @@ public final class Simulation {
     this.audience = audience;
     this.job = options.job();
     this.best = new BestRound(job, List.of());
+    this.coverage = new DataCoverage(job);
   }
 
   /**
@@ -167,8 +170,12 @@ public final class Simulation {
       List<String> records = known.map(run -> ledger.records(run.runId())).orElse(List.of());
       RoundTables tables = RoundTables.open(job, out.csv(), out.jsonLines(), records, lines);
       for (String json : records) {
-        best.add(Json.MAPPER.readValue(json, RoundRecord.class));
+        RoundRecord record = Json.MAPPER.readValue(json, RoundRecord.class);
+        best.add(record);
+        coverage.add(record);
       }
+      plans.forEach((site, plan) -> coverage.addSite(site.value(), plan.exampleCount()));
+      coverage.planned().ifPresent(audience::willRead);
       audience.started(
           sites.size(),
           sites.values().stream().mapToInt(SimulatedData.Site::size).min().orElse(0),
@@ -373,6 +380,7 @@ public final class Simulation {
       tables.add(record, line);
       lines.add(line);
       best.add(record);
+      coverage.add(record);
       audience.round(line);
     } catch (IOException e) {
       throw new UserErrorException(
@@ -420,6 +428,7 @@ public final class Simulation {
         options.out().toAbsolutePath().normalize().toString(),
         lines,
         last == null ? null : last.heldOut().scores(),
-        best.remark(completed));
+        DataCoverage.appended(
+            best.remark(completed), completed ? coverage.shortfalls() : List.of()));
   }
 }

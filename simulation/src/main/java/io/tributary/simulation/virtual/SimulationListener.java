@@ -5,6 +5,9 @@ public interface SimulationListener {
   /** Hears nothing. */
   SimulationListener SILENT = new SimulationListener() {};
 
+  /** Hears how much of the data the job will read, before {@link #started}. */
+  default void willRead(String sentence) {}
+
   /**
    * Sites are made and the run begins, or goes on.
    *

@@ -2,6 +2,7 @@ package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
@@ -15,18 +16,23 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What {@code tributary job clone} makes different: keys of a job, named as in its file with dots
  * between them. What comes out has passed the same checks as a job file.
  */
 public final class JobChanges {
+  private static final Logger LOG = LoggerFactory.getLogger(JobChanges.class);
+
   private JobChanges() {}
 
   /**
@@ -55,6 +61,24 @@ public final class JobChanges {
     }
     return ConfigReader.readJson(
         tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, "the cloned job");
+  }
+
+  /** The same for a job's fallbacks. Those that do not go with the changes are left out. */
+  public static Submission apply(Submission source, List<String> unset, Map<String, String> set) {
+    JobSpec clone = apply(source.job(), unset, set);
+    List<JobSpec> fallbacks = new ArrayList<>();
+    for (JobSpec fallback : source.fallbacks()) {
+      try {
+        JobSpec changed = apply(fallback, unset, set);
+        if (changed.model().base() != null
+            && (clone.model().initialWeights() == null || changed.model().equals(clone.model()))) {
+          fallbacks.add(changed);
+        }
+      } catch (UserErrorException e) {
+        LOG.debug("the clone has no fallback like its source's", e);
+      }
+    }
+    return new Submission(clone, fallbacks);
   }
 
   /** A stored job states its defaults too. They give way to changes that do not go with them. */

@@ -2,6 +2,7 @@ package io.tributary.training.jobs;
 
 import io.tributary.common.base.NewDefault;
 import io.tributary.common.base.NewDefault.Release;
+import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -11,6 +12,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.pretrained.BaseImport;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -23,8 +25,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defaults change between releases. A job's file still goes on with the run that it has begun, and
- * still fits the weights that it starts from.
+ * Defaults change between releases. A job's file still goes on with the run that it has begun,
+ * still fits the weights that it starts from, and still runs at older sites.
  */
 @NullMarked
 public final class StoredJobs {
@@ -53,7 +55,7 @@ public final class StoredJobs {
       BaseImport base = imported(stated, file);
       for (Release release : Release.values()) {
         for (Set<NewDefault> leftOut : List.of(release.unknownToSites(), release.laterDefaults())) {
-          JobSpec earlier = without(leftOut, stated, base, today);
+          JobSpec earlier = without(leftOut, stated, base, today).orElse(job);
           job = differences(earlier, begun) < differences(job, begun) ? earlier : job;
         }
       }
@@ -92,6 +94,31 @@ public final class StoredJobs {
         source.base());
   }
 
+  /** The file's job with its fallbacks for the sites of earlier releases. */
+  public static Submission withFallbacks(Path file, JobSpec today) {
+    return withFallbacks(stated(file, today), job -> imported(job, file), today);
+  }
+
+  /** The same for a job that {@link JobFiles#fromUntrustedYaml} has read. */
+  public static Submission withFallbacks(String yaml, String source, JobSpec today) {
+    return withFallbacks(
+        UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), source), JobFiles::fromHub, today);
+  }
+
+  private static Submission withFallbacks(
+      Optional<UnresolvedJob> stated, Function<UnresolvedJob, BaseImport> bases, JobSpec today) {
+    if (stated.isEmpty()) {
+      return new Submission(today, List.of());
+    }
+    BaseImport base = bases.apply(stated.get());
+    return new Submission(
+        today,
+        Stream.of(Release.values())
+            .flatMap(
+                release -> without(release.unknownToSites(), stated.get(), base, today).stream())
+            .toList());
+  }
+
   private static Optional<UnresolvedJob> stated(Path file, JobSpec today) {
     return today.model().base() == null
         ? Optional.empty()
@@ -103,15 +130,20 @@ public final class StoredJobs {
   }
 
   /** Today's job without some defaults. It keeps what it has taken from its initial weights. */
-  private static JobSpec without(
+  private static Optional<JobSpec> without(
       Set<NewDefault> leftOut, UnresolvedJob stated, BaseImport base, JobSpec today) {
     UnresolvedJob job = stated.without(leftOut);
     if (job.startsFromWeights() && job.takes(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS)) {
       TransformerConfig model = (TransformerConfig) today.modelConfig();
       job = job.withDefaultsOf(model, model);
     }
-    return withNewHeadIfItHadOne(
-        JobFiles.resolve(job, base, today.round()::cohort), stated, today.model().base());
+    try {
+      return Optional.of(
+          withNewHeadIfItHadOne(
+              JobFiles.resolve(job, base, today.round()::cohort), stated, today.model().base()));
+    } catch (UserErrorException e) {
+      return Optional.empty(); // the stated keys need one of these defaults
+    }
   }
 
   private static boolean isSameCheckpoint(JobSpec job, @Nullable BaseModel other) {

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.admin;
 import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -27,11 +28,13 @@ import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.store.HomeBases;
+import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.coordinator.store.UploadedWeights;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +57,7 @@ import java.util.function.Function;
  * POST /v1/jobs                a job as YAML or JSON text → 201 and its {@link JobView}
  * GET  /v1/jobs/NAME           {@link JobDetails}
  * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
+ * GET  /v1/jobs/NAME/fallbacks  the job with its fallbacks, as a {@link Submission}
  * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
  * GET  /v1/jobs/NAME/result    {@link JobResult} of a completed analysis
  * GET  /v1/jobs/NAME/tensors    names and shapes; /weights/N: the model from byte N on, in Base64
@@ -106,10 +110,11 @@ final class AdminApi {
         Route.look(
             "/v1/rounds", call -> seen(jobs.status().thenApply(JobStatus::history)), watchers),
         Route.look("/v1/jobs", call -> list(call.visitor()), all),
-        Route.action("/v1/jobs", call -> submit(call.visitor(), job(call.body())), operator),
+        Route.action("/v1/jobs", call -> submit(call.visitor(), submission(call.body())), operator),
         Route.look("/v1/jobs/NAME", call -> seen(jobs.show(call.name())), watchers),
         Route.look("/v1/jobs/NAME/spec", call -> spec(call, TaskJobs::withBothKeys), all),
         Route.look("/v1/jobs/NAME/yaml", call -> spec(call, ConfigReader::toYaml), all),
+        Route.look("/v1/jobs/NAME/fallbacks", call -> fallbacks(call.name()), operator),
         Route.look("/v1/jobs/NAME/tensors", call -> spec(call, AdminApi::tensors), watchers),
         Route.look("/v1/jobs/NAME/rounds/N", call -> rounds(call.name(), call.number()), watchers),
         Route.look("/v1/jobs/NAME/result", call -> result(call.name()), watchers),
@@ -126,9 +131,9 @@ final class AdminApi {
             Role.STEWARD),
         Route.action("/v1/bases", call -> settle(base(call.body())), operator),
         Route.upload("/v1/bases/NAME/bytes/N", this::append, operator),
-        Route.action("/v1/weights", call -> settleWeights(job(call.body())), operator),
+        Route.action("/v1/weights", call -> settleWeights(submission(call.body()).job()), operator),
         Route.upload("/v1/weights/NAME/bytes/N", this::appendWeights, operator),
-        Route.action("/v1/check", call -> check(job(call.body())), operator),
+        Route.action("/v1/check", call -> check(submission(call.body())), operator),
         Route.look("/v1/sites", call -> seen(sites.list()), watchers),
         Route.action(
             "/v1/sites/NAME/eject", call -> seen(sites.eject(new SiteName(call.name()))), operator),
@@ -176,11 +181,16 @@ final class AdminApi {
         .toList();
   }
 
+  private Answer fallbacks(String job) {
+    byte[] json = new StoredFallbacks(books.home()).of(views().named(job)).toJson();
+    return new Answer(200, "application/json", new String(json, StandardCharsets.UTF_8), null);
+  }
+
   private Answer result(String job) {
     return Answer.of(200, JobResults.of(views().of(views().named(job))));
   }
 
-  private Answer check(JobSpec job) {
+  private Answer check(Submission job) {
     return done(sites.check(job), Sites.CHECK_MILLIS + ANSWER_TIMEOUT_MILLIS, 200)
         .orElseGet(AdminApi::busy);
   }
@@ -264,9 +274,9 @@ final class AdminApi {
     return answer.orElseGet(() -> Answer.of(202, new HomeBases.Upload(base.bytes(), false)));
   }
 
-  private static JobSpec job(InputStream body) throws IOException {
+  private static Submission submission(InputStream body) throws IOException {
     byte[] text = body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1);
-    return ConfigReader.readYamlText(text, JobSpec.class, "the submitted job");
+    return Submission.read(text, "the submitted job");
   }
 
   /** The admin token names nobody, and a steward would not know what it is. */
@@ -274,9 +284,10 @@ final class AdminApi {
     return asker.who().equals("admin token") ? "the coordinator's operator" : asker.who();
   }
 
-  private Answer submit(Visitor asker, JobSpec job) {
+  private Answer submit(Visitor asker, Submission submission) {
+    JobSpec job = submission.job();
     return done(
-            jobs.submit(job, submitter(asker))
+            jobs.submit(job, submission.fallbacks(), submitter(asker))
                 .whenComplete((view, refusal) -> awaited.submitted(job))
                 .thenApply(
                     view -> {

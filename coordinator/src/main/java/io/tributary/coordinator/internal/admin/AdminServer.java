@@ -28,6 +28,7 @@ import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.NewestMap;
@@ -69,6 +70,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
 
   private final Jobs jobs;
   private final Books books;
+  private final JobViews views;
   private final AwaitedUploads awaited = new AwaitedUploads();
   private final List<Route> pageRoutes;
   private final List<Route> api;
@@ -93,6 +95,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
       BooleanSupplier ready,
       Books books) {
     this.books = books;
+    this.views = new JobViews(books.ledger(), books.home(), JobRow::shownState);
     this.api = new ArrayList<>(new AdminApi(jobs, sites, books, awaited).routes());
     this.pageRoutes = new ArrayList<>(api);
     this.jobs = jobs;
@@ -138,16 +141,29 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
         .filter(job -> job.job().equals(wanted))
         .findFirst()
         .or(() -> wanted.isEmpty() ? watched(all).stream().findFirst() : Optional.empty())
-        .map(
-            job ->
-                sheets
-                    .computeIfAbsent(job.runId(), any -> newSheet.apply(job.job()))
-                    .live(job, status(job), all, PageServer.soon(words)))
+        .map(job -> sheet(job, all, PageServer.soon(words)))
         .orElseGet(
             () ->
                 wanted.isEmpty()
                     ? LiveSheet.withoutJobs(PageServer.soon(words))
                     : LiveSheet.unknown(wanted));
+  }
+
+  private Sheet sheet(JobView job, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
+    // A job may take other defaults until it has its first model.
+    String key = job.runId() + (job.modelDigest() == null ? " " + job.state() : "");
+    JobStatus status = status(job);
+    List<Sheet.Section> sections =
+        new ArrayList<>(
+            sheets
+                .computeIfAbsent(key, any -> newSheet.apply(job.job()))
+                .live(job, status, all, words)
+                .sections());
+    books
+        .ledger()
+        .job(job.runId())
+        .ifPresent(row -> sections.addAll(1, JobFigures.notes(views.notes(row, status::history))));
+    return new Sheet(sections);
   }
 
   /** The jobs that run, or else the newest. */

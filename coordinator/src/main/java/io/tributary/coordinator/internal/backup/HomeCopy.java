@@ -45,7 +45,15 @@ import java.util.Set;
 final class HomeCopy {
   /** Not tokens, ports and the page's key: sign-ins that were ended since must not come back. */
   private static final List<String> LASTING =
-      List.of("home.json", "bases", "imported", "ejected", "restore", "page-people");
+      List.of(
+          "home.json",
+          "bases",
+          "imported",
+          "ejected",
+          "restore",
+          "page-people",
+          "fallbacks",
+          "site-versions");
 
   /** The copy lacks something: the coordinator was faster, or its home is damaged. */
   static final class IncompleteException extends IOException {
@@ -93,7 +101,10 @@ final class HomeCopy {
         files.copyTree(
             home.resolve(name),
             copy.resolve(name),
-            file -> name.equals("ejected") || !file.toString().endsWith(".part"));
+            file ->
+                name.equals("ejected")
+                    || name.equals("site-versions")
+                    || !file.toString().endsWith(".part"));
       }
       new UnconfirmedJobs(copy, ledger).markAll();
       for (Path mark : deletions) {

@@ -169,6 +169,10 @@ public final class JobFigures {
             .toList();
   }
 
+  public static List<Section> notes(List<String> notes) {
+    return notes.isEmpty() ? List.of() : List.of(new Sheet.Prose("Notes", Look.PLAIN, notes));
+  }
+
   static List<Section> calibration(Optional<RoundRecord> kept) {
     return ScoreSections.calibration(kept.map(record -> record.heldOut().scores()).orElse(null));
   }

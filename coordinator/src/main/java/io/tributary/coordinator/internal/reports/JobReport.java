@@ -155,6 +155,8 @@ public final class JobReport {
       sections.addAll(0, figures.warnings(history));
     }
     sections.addAll(JobFigures.calibration(kept));
+    sections.addAll(
+        JobFigures.notes(new JobViews(ledger, home, JobRow::shownState).notes(row, () -> history)));
     sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));
     sections.addAll(
         List.of(

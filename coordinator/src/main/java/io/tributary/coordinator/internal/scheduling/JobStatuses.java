@@ -52,7 +52,7 @@ final class JobStatuses {
 
   JobDetails details(String name) {
     JobRow job = views.named(name);
-    return new JobDetails(withAbsent(views.of(job)), statusOf(job));
+    return views.details(job, withAbsent(views.of(job)), statusOf(job));
   }
 
   /** Of the oldest job at work, or else of the newest job. */

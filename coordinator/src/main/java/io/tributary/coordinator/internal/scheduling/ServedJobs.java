@@ -6,6 +6,7 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -29,6 +30,7 @@ import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
@@ -37,8 +39,10 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredFallbacks;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -79,6 +83,7 @@ public final class ServedJobs implements Jobs {
   private final JobStores stores;
   private final UnconfirmedJobs unconfirmed;
   private final JobStatuses statuses;
+  private final SharedDefaults defaults;
   private final Map<String, Asked> asked = new HashMap<>();
   private final Set<String> retried = new HashSet<>(); // stranded runs that were resumed
 
@@ -128,6 +133,12 @@ public final class ServedJobs implements Jobs {
         new JobStores(
             home, ledger, limits, options, ports, runId -> active.find(runId).map(Job::runner));
     this.statuses = new JobStatuses(views, active, sites);
+    this.defaults =
+        new SharedDefaults(home, ledger, membership, ports.timer(), () -> audit, this::startQueued);
+  }
+
+  SharedDefaults defaults() {
+    return defaults;
   }
 
   ActiveJobs active() {
@@ -148,17 +159,27 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    return ask(() -> statuses.answer(add(job, ownUser())));
+    return ask(() -> statuses.answer(add(job, List.of(), ownUser())));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    return ask(() -> statuses.answer(add(job, OneLine.of(submitter))));
+    return submit(job, List.of(), submitter);
+  }
+
+  @Override
+  public CompletableFuture<JobView> submit(JobSpec job, List<JobSpec> fallbacks, String submitter) {
+    return ask(() -> statuses.answer(add(job, fallbacks, OneLine.of(submitter))));
   }
 
   @Override
   public CompletableFuture<JobView> submitOrGoOn(JobSpec job) {
-    return ask(() -> statuses.answer(addOrGoOn(job)));
+    return submitOrGoOn(job, List.of());
+  }
+
+  /** The same with the fallbacks that a new job gets. */
+  public CompletableFuture<JobView> submitOrGoOn(JobSpec job, List<JobSpec> fallbacks) {
+    return ask(() -> statuses.answer(addOrGoOn(job, fallbacks)));
   }
 
   @Override
@@ -208,9 +229,7 @@ public final class ServedJobs implements Jobs {
     return audit == Audit.NONE ? "" : Audit.user();
   }
 
-  private JobRow add(JobSpec submitted, String submitter) {
-    requireServing();
-    JobSpec job = SummedValues.inNewestFormat(submitted);
+  private void requireRunnable(JobSpec job) {
     if (job.evaluatesOnTest() && ports.test().isEmpty()) {
       throw UserErrorException.usage(
           "evaluate.on is test, but a coordinator has no data: leave it out and let the sites keep a validation set, or use `tributary simulate --test FILE`");
@@ -220,6 +239,13 @@ public final class ServedJobs implements Jobs {
     }
     ImportedModels.of(home).require(job);
     JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());
+  }
+
+  private JobRow add(JobSpec submitted, List<JobSpec> fallbacks, String submitter) {
+    requireServing();
+    JobSpec job = SummedValues.inNewestFormat(submitted);
+    Submission submission = new Submission(job, fallbacks);
+    submission.choices().forEach(this::requireRunnable);
     int queued = ledger.countJobs(Set.of(JobState.QUEUED));
     if (queued >= options.maxQueuedJobs()) {
       throw refused(
@@ -238,6 +264,9 @@ public final class ServedJobs implements Jobs {
             "",
             ByteString.copyFrom(pseudonymKey),
             ports.clock().instant());
+    if (!fallbacks.isEmpty() && ledger.jobNamed(job.name()).isEmpty()) {
+      new StoredFallbacks(home).keep(row, submission);
+    }
     if (!ledger.addJob(row)) {
       throw refused(
           "this home already has a job %s, %s: give the new one another name"
@@ -253,10 +282,10 @@ public final class ServedJobs implements Jobs {
     return row(row.runId());
   }
 
-  private JobRow addOrGoOn(JobSpec job) {
+  private JobRow addOrGoOn(JobSpec job, List<JobSpec> fallbacks) {
     Optional<JobRow> known = ledger.jobNamed(job.name());
     if (known.isEmpty()) {
-      return add(job, ownUser());
+      return add(job, fallbacks, ownUser());
     }
     JobRow row = known.get();
     if (!Arrays.equals(
@@ -327,8 +356,26 @@ public final class ServedJobs implements Jobs {
       if (unconfirmed.holds(row)) {
         continue;
       }
-      ledger.setJobState(row.runId(), JobState.RUNNING, "");
-      takeUp(row.in(JobState.RUNNING, ""));
+      Optional<JobRow> settled;
+      try {
+        settled = defaults.settle(row);
+      } catch (UserErrorException e) { // its files, as in takeUp
+        fail(e);
+        return;
+      }
+      views.changed();
+      settled.ifPresent(this::leaveQueue);
+    }
+  }
+
+  private void leaveQueue(JobRow row) {
+    boolean hasWaited = defaults.release(row);
+    ledger.setJobState(row.runId(), JobState.RUNNING, "");
+    takeUp(row.in(JobState.RUNNING, ""));
+    if (hasWaited) {
+      active
+          .find(row.runId())
+          .ifPresent(job -> job.runner().startWithout(row.spec().round().cohort()));
     }
   }
 
@@ -456,20 +503,17 @@ public final class ServedJobs implements Jobs {
     announce(row(job.runId()));
   }
 
-  /** Adds what a runner does not know: which sites were missing. */
+  /** Adds what a runner does not know: which sites were missing, and the job's notes. */
   private JobSummary withSites(JobRow row, JobSummary summary) {
     if (row.isStranded()) {
       return Kinds.with(
           Kinds.with(summary, "outcome", ShownState.FAILED.toString()), "reason", row.reason());
     }
-    return absence(row)
-        .map(
-            who ->
-                Kinds.with(
-                    summary,
-                    "remark",
-                    summary.remark() == null ? who : summary.remark() + "\n" + who))
-        .orElse(summary);
+    List<String> lines = new ArrayList<>(absence(row).stream().toList());
+    if (active.membership().isDeployed()) {
+      lines.addAll(views.notes(row, List::of));
+    }
+    return Kinds.with(summary, "remark", DataCoverage.appended(summary.remark(), lines));
   }
 
   private Optional<String> absence(JobRow row) {
@@ -547,6 +591,8 @@ public final class ServedJobs implements Jobs {
       return ask(row, true);
     }
     end(row);
+    Optional.ofNullable(ends.remove(row.runId()))
+        .ifPresent(end -> end.complete(views.summary(row(row.runId()))));
     answerIdle();
     return CompletableFuture.completedFuture(row(row.runId()));
   }
@@ -722,6 +768,9 @@ public final class ServedJobs implements Jobs {
   }
 
   private void announce(JobRow row) {
+    if (row.state() != JobState.QUEUED) {
+      boolean unusedWaited = defaults.release(row);
+    }
     views.changed();
     String state = row.shownState().toString();
     audit.note(

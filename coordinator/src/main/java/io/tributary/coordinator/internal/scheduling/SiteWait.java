@@ -147,10 +147,14 @@ final class SiteWait {
     return failing > 0 && (others < attendance.needed() || attendance.count(Kind.AWAY) == 0);
   }
 
-  /** A stored job states every default, so a wait of its own is one that differs from that. */
   private boolean waitsForEver() {
+    return waitsForEver(membership, job.spec().round());
+  }
+
+  /** A stored job states every default, so a wait of its own is one that differs from that. */
+  static boolean waitsForEver(Membership membership, RoundRules rules) {
     return membership.mode() == Membership.Mode.SERVING
-        && job.spec().round().startWaitMillis() == DEFAULT_WAIT_MILLIS;
+        && rules.startWaitMillis() == DEFAULT_WAIT_MILLIS;
   }
 
   /** Whether a job with a quorum waits for sites that were here before, not for new ones. */

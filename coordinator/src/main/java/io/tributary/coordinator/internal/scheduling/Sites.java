@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
@@ -81,6 +82,7 @@ public final class Sites {
   private final Timer timer;
   private final ConnectedSites connected;
   private final ActiveJobs jobs;
+  private final SharedDefaults defaults;
   private final Function<String, Path> models;
   private final ClosedJobs closed;
   private final EjectedSites ejected;
@@ -101,6 +103,7 @@ public final class Sites {
     this.timer = timer;
     this.connected = connected;
     this.jobs = jobs.active();
+    this.defaults = jobs.defaults();
     this.models = jobs::models;
     this.closed = closed;
     this.ejected = ejected;
@@ -200,6 +203,7 @@ public final class Sites {
     catalogues.remove(site);
     jobs.capable(site, List.of()); // no job waits for its steward any more
     jobs.disconnected(site);
+    defaults.sitesChanged();
   }
 
   private void giveUpTasks(SiteName site) {
@@ -215,8 +219,8 @@ public final class Sites {
   // ---- who could take part ----
 
   /** Asks every connected site whether it could take part in a job; nothing is trained or kept. */
-  public CompletableFuture<SortedMap<String, SiteCheck>> check(JobSpec job) {
-    return OwnerThread.ask(owner, () -> begin(job));
+  public CompletableFuture<SortedMap<String, SiteCheck>> check(Submission job) {
+    return OwnerThread.ask(owner, () -> begin(defaults.choice(job)));
   }
 
   private CompletableFuture<SortedMap<String, SiteCheck>> begin(JobSpec job) {
@@ -387,7 +391,8 @@ public final class Sites {
           boolean unusedSent = connected.send(site, entry);
         }
       }
-      if (jobs.count() == 0) { // otherwise it is not done here, and is told of that job's end
+      if (jobs.count() == 0 && !defaults.holdsAny()) {
+        // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
       }
       catalogues.remove(site);
@@ -403,6 +408,7 @@ public final class Sites {
       if (trusted) {
         jobs.connected(site);
       }
+      defaults.connected(site, capabilities);
       if (violations.containsKey(site)) {
         Runnable passed =
             () -> {

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
@@ -46,6 +47,7 @@ public record SiteVersion(List<String> capabilities) {
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.finetunesOnImages() ? Caller.VISION : null,
                     TunedDefaults.spreadsPasses(job) ? Caller.MIN_PASSES : null,
+                    job.local().head() == LocalTraining.Head.SOLVED ? Caller.SOLVED_HEADS : null,
                     job.correctsExternally() ? Caller.CORRECTIONS : null,
                     job.readsAnnotations() ? Caller.TEXT_TASKS : null,
                     job.local() != null

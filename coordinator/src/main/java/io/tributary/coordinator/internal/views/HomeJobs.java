@@ -43,7 +43,7 @@ public final class HomeJobs implements JobReader {
     return see(
         views -> {
           JobRow job = views.named(name);
-          return new JobDetails(views.of(job), views.status(job, new TreeSet<>()));
+          return views.details(job, views.of(job), views.status(job, new TreeSet<>()));
         });
   }
 

@@ -7,9 +7,11 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
+import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
+import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
@@ -20,6 +22,7 @@ import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
+import io.tributary.coordinator.store.StoredFallbacks;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -30,6 +33,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Shows jobs as people and programs see them, from the ledger. For any thread on which its states
@@ -47,6 +52,7 @@ public final class JobViews {
   private final Map<String, String> bestDigests = new ConcurrentHashMap<>();
 
   private final Map<String, JobSites> endedSites = new ConcurrentHashMap<>();
+  private final Map<String, List<String>> endedNotes = new ConcurrentHashMap<>();
   private List<JobView> listed; // null: to be read
 
   /**
@@ -106,6 +112,34 @@ public final class JobViews {
         sites.taking(),
         sites.missing().isEmpty() ? null : sites.missing(),
         row.isStranded() ? true : null);
+  }
+
+  /** Adds the notes to a job's view and status. */
+  public JobDetails details(JobRow row, JobView view, JobStatus status) {
+    return new JobDetails(view, status, notes(row, status::history));
+  }
+
+  /**
+   * Says which defaults a job does without, and what it will read or has left unread.
+   *
+   * @param recent gives the newest records of a job that goes on
+   */
+  public List<String> notes(JobRow row, Supplier<List<RoundRecord>> recent) {
+    if (endedNotes.size() > MAX_LISTED) {
+      endedNotes.clear();
+    }
+    return row.state().isEnded()
+        ? endedNotes.computeIfAbsent(row.runId(), any -> notesOf(row, records(ledger, row)))
+        : notesOf(row, recent.get());
+  }
+
+  private List<String> notesOf(JobRow row, List<RoundRecord> records) {
+    DataCoverage coverage = new DataCoverage(row.spec());
+    records.forEach(coverage::add);
+    return Stream.concat(
+            new StoredFallbacks(home).note(row).stream(),
+            row.state().isEnded() ? coverage.shortfalls().stream() : coverage.planned().stream())
+        .toList();
   }
 
   /** Who takes part in a job, or took part. */

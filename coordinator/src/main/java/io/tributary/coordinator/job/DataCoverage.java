@@ -1,0 +1,218 @@
+package io.tributary.coordinator.job;
+
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.job.JobSpec;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How much of the sites' training data a job reads. It follows from the job's steps and the sites'
+ * sizes, so it does not know of a site that chooses its own steps. Where batches or sites are drawn
+ * at random, it gives the expected number.
+ */
+@NullMarked
+public final class DataCoverage {
+  private final JobSpec job;
+  private final Map<String, Long> sizes = new TreeMap<>();
+  private final Map<String, BitSet> trainedIn = new TreeMap<>(); // rounds, from 0
+  private final Set<String> seen = new HashSet<>();
+  private int rounds;
+
+  public DataCoverage(JobSpec job) {
+    this.job = job;
+  }
+
+  /** Takes a site's number of training examples. A coordinator learns it only from an update. */
+  public void addSite(String site, long examples) {
+    sizes.merge(site, examples, Math::max);
+    seen.add(site);
+  }
+
+  /** Takes the job's next record. */
+  public void add(RoundRecord record) {
+    if (record.heldOut() != null) {
+      record.heldOut().sites().forEach(site -> seen.add(site.site()));
+    }
+    record.sites().forEach(site -> seen.add(site.site()));
+    if (!record.outcome().equals("committed")) {
+      return;
+    }
+    for (RoundRecord.Site site : record.sites()) {
+      if (site.state().equals("folded") && site.weight() != null) {
+        addSite(site.site(), site.weight());
+        trainedIn.computeIfAbsent(site.site(), any -> new BitSet()).set(rounds);
+      }
+    }
+    rounds++;
+  }
+
+  /** An external trainer draws its own batches. */
+  private boolean applies() {
+    return job.rounds() > 0 && job.analysis() == null && job.model().external() == null;
+  }
+
+  /** Says what a fine-tuning job will read, or any job that will leave examples unread. */
+  public Optional<String> planned() {
+    boolean finetunes = job.model().base() != null;
+    if (!applies() || sizes.isEmpty()) {
+      return applies() && finetunes ? Optional.of(rule()) : Optional.empty();
+    }
+    double chosen = Math.min(1, (double) job.round().cohort() / seen.size());
+    double read = 0;
+    double unread = 0;
+    for (long size : sizes.values()) {
+      double passes = (double) perRound(size) * job.rounds() / size;
+      read += chosen * passes * size;
+      unread +=
+          size
+              * (continues(size)
+                  ? Math.pow(1 - chosen, Math.floor(passes)) * (1 - chosen * (passes % 1))
+                  : Math.pow(1 - chosen * shareOfRound(size), job.rounds()));
+    }
+    if (!finetunes && unread < 1) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        String.format(
+                Locale.ROOT,
+                "The job reads %,.0f examples, or %.2f passes over the %,d training examples of %s.",
+                read,
+                read / total(),
+                total(),
+                sites(sizes.size()))
+            + (unread < 1
+                ? ""
+                : String.format(
+                    Locale.ROOT,
+                    " About %,.0f of them (%.1f %%) will stay unread.",
+                    unread,
+                    100 * unread / total())));
+  }
+
+  private String rule() {
+    LocalTraining local = job.local();
+    if (local.epochs() != null) {
+      return "In each of its rounds, a site reads all its training examples "
+          + times(local.epochs())
+          + ".";
+    }
+    return TunedDefaults.spreadsPasses(job)
+        ? "Over all rounds, a site reads all its training examples at least "
+            + times(local.siteSteps().minPasses())
+            + "."
+        : String.format(
+            Locale.ROOT,
+            "Over all rounds, a site reads up to %,d examples, however many it has.",
+            (long) local.steps() * local.batchSize() * job.rounds());
+  }
+
+  /** Says what the rounds so far have not read, and which sites did not count in full. */
+  public List<String> shortfalls() {
+    List<String> lines = new ArrayList<>();
+    if (!applies() || trainedIn.isEmpty()) {
+      return lines;
+    }
+    double unread = sizes.keySet().stream().mapToDouble(this::unread).sum();
+    if (unread >= 1) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "About %,.0f of %,d training examples (%.1f %%) stayed unread: %s.",
+              unread,
+              total(),
+              100 * unread / total(),
+              advice()));
+    }
+    if (seen.size() > sizes.size()) {
+      lines.add(
+          "All data of "
+              + sites(seen.size() - sizes.size())
+              + " that trained in no round stayed unread.");
+    }
+    long capped = sizes.values().stream().filter(size -> size >= job.update().maxWeight()).count();
+    if (capped > 0 && job.model().base() != null) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "%s reached update.max-weight, %,d: raise it, so that further examples count.",
+              sites(capped),
+              job.update().maxWeight()));
+    }
+    return lines;
+  }
+
+  private String advice() {
+    if (job.local().epochs() != null || TunedDefaults.spreadsPasses(job)) {
+      return "not every site trained in all of the job's rounds";
+    }
+    return job.protectsRecords()
+        ? "DP-SGD draws its batches at random"
+        : "local.epochs in place of local.steps reads all of a site's";
+  }
+
+  private double unread(String site) {
+    long size = sizes.getOrDefault(site, 1L);
+    BitSet trained = trainedIn.getOrDefault(site, new BitSet());
+    if (!continues(size)) {
+      return size * Math.pow(1 - shareOfRound(size), trained.cardinality());
+    }
+    // All passes have one order, so each round reads an arc of a circle. We add up the gaps.
+    long length = perRound(size);
+    long[] starts = trained.stream().mapToLong(round -> round * length % size).sorted().toArray();
+    long gaps = starts.length == 0 ? size : 0;
+    for (int i = 0; i < starts.length; i++) {
+      long next = i + 1 < starts.length ? starts[i + 1] : starts[0] + size;
+      gaps += Math.max(0, next - starts[i] - length);
+    }
+    return (double) gaps;
+  }
+
+  private boolean continues(long size) {
+    return TunedDefaults.spreadsPasses(job) && perRound(size) < size;
+  }
+
+  private long perRound(long size) {
+    LocalTraining local = TunedDefaults.atSite(job, size);
+    long batch = job.protectsRecords() ? Math.min(size, local.batchSize()) : local.batchSize();
+    return local.steps() == null ? size * local.epochs() : local.steps() * batch;
+  }
+
+  /** The probability that one round reads a given example. */
+  private double shareOfRound(long size) {
+    return job.protectsRecords()
+        ? 1
+            - Math.pow(
+                1 - Math.min(1, (double) job.local().batchSize() / size), job.local().steps())
+        : Math.min(1, (double) perRound(size) / size);
+  }
+
+  private long total() {
+    return sizes.values().stream().mapToLong(size -> size).sum();
+  }
+
+  private static String sites(long count) {
+    return count + (count == 1 ? " site" : " sites");
+  }
+
+  private static String times(int count) {
+    return count == 1 ? "once" : count + " times";
+  }
+
+  /** Appends lines to a summary's remark, which is null if there is nothing to say. */
+  public static @Nullable String appended(@Nullable String remark, List<String> lines) {
+    return Stream.concat(Stream.ofNullable(remark), lines.stream())
+        .reduce((one, other) -> one + "\n" + other)
+        .orElse(null);
+  }
+}

@@ -1,0 +1,79 @@
+package io.tributary.coordinator.store;
+
+import io.tributary.common.base.Submission;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.coordinator.ledger.JobRow;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The fallbacks that jobs were submitted with: {@code fallbacks/RUN.json} in a home. Where a job
+ * has taken one, {@code RUN.txt} says why. The job that counts is always the ledger's.
+ */
+@NullMarked
+public final class StoredFallbacks {
+  private final Path directory;
+
+  public StoredFallbacks(Path home) {
+    this.directory = home.resolve("fallbacks");
+  }
+
+  public void keep(JobRow row, Submission submission) {
+    if (!submission.fallbacks().isEmpty()) {
+      write(row.runId() + ".json", submission.toJson());
+    }
+  }
+
+  /** The ledger's job, with the fallbacks that are older still. */
+  public Submission of(JobRow row) {
+    List<JobSpec> choices =
+        read(row, ".json")
+            .map(json -> Submission.read(json, "the fallbacks in " + directory).choices())
+            .orElse(List.of());
+    return new Submission(
+        row.spec(), choices.stream().dropWhile(job -> !job.equals(row.spec())).toList());
+  }
+
+  public void keepNote(JobRow row, String note) {
+    write(row.runId() + ".txt", note.getBytes(StandardCharsets.UTF_8));
+  }
+
+  public Optional<String> note(JobRow row) {
+    return read(row, ".txt").map(text -> new String(text, StandardCharsets.UTF_8));
+  }
+
+  private Optional<byte[]> read(JobRow row, String suffix) {
+    Path file = directory.resolve(row.runId() + suffix);
+    try {
+      return row.spec().model().base() != null && Files.exists(file)
+          ? Optional.of(Files.readAllBytes(file))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+
+  private void write(String name, byte[] content) {
+    try {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+      DurableFiles.writeOwnerOnly(directory.resolve(name), content);
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+
+  private UserErrorException failed(IOException cause) {
+    return UserErrorException.failed(
+        "%s cannot be used (%s): check its permissions and its disk"
+            .formatted(directory, OneLine.of(cause)),
+        cause);
+  }
+}
