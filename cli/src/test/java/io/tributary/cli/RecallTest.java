@@ -131,12 +131,30 @@ class RecallTest extends ExampleFederation {
               run(0, "privacy recall --model ~released --data ~codes.jsonl --unseen ~unseen.jsonl"))
           .as("an export, which is its own base")
           .contains("has memorized", "1 training texts have fewer than 4 tokens");
+      assertThatASecondJobHidesNoSecret(found(report).get(0));
       assertThat(
               run(
                   2,
                   "privacy recall codes --config ~north.yaml --data ~codes.jsonl --unseen ~codes.jsonl"))
           .contains("equals a training text");
     }
+  }
+
+  /** One secret is too few for the counts, and the second job's base repeats it too. */
+  private void assertThatASecondJobHidesNoSecret(String secret) throws Exception {
+    Files.writeString(
+        Files.createDirectory(directory.resolve("again")).resolve("north.jsonl"),
+        CHAT.formatted(Character.toString('A' + secrets.indexOf(secret)), secret)
+            + others(CHAT, 20));
+    Files.writeString(
+        directory.resolve("second.yaml"),
+        "{name: second, rounds: 1, model: {from: released, context-length: 24}, local: {steps: 1, learning-rate: 0.00001}}");
+    run(0, "simulate --job ~second.yaml --data ~again --workers 1 --out ~second");
+    assertThat(
+            run(
+                0,
+                "privacy recall --model ~second --data ~again/north.jsonl --unseen ~unseen.jsonl"))
+        .contains("within chance", "an earlier job", secret.substring(2));
   }
 
   @Test

@@ -7,9 +7,7 @@ import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.scoring.ScoringProgress;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
@@ -17,10 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Tests whether a model repeats its training texts more than texts that it never saw, and more than
- * its base does.
- */
+/** Tests whether a model repeats its training texts more than texts that it never saw. */
 public final class Recall {
   /** The shortest passage that can be asked for. */
   public static final int MIN_TOKENS = Repetition.MIN_TOKENS;
@@ -62,37 +57,34 @@ public final class Recall {
       ScoringProgress progress) {
     List<BitSet> model = rightTokens(engine, weights, progress.of("model"));
     List<BitSet> base = rightTokens(engine, baseWeights, progress.of("base"));
-    RecallReport report = report(model, base, passages(model, base, words));
-    // A continued job's base may have memorized the same texts, and an export is its own base.
-    boolean baseProvesNothing =
-        report.p() < RecallReport.SIGNIFICANCE || Arrays.equals(weights, baseWeights);
-    return baseProvesNothing
-        ? report(model, base, passages(model, Collections.nCopies(trained, new BitSet()), words))
-        : report;
-  }
-
-  private RecallReport report(List<BitSet> model, List<BitSet> base, List<Passage> passages) {
     return RecallReport.of(
-        tokens, texts.training.size() - trained, counts(model), counts(base), passages);
+        tokens,
+        texts.training.size() - trained,
+        counts(model),
+        counts(base),
+        passages(model, base, words));
   }
 
-  /** The repeated passages of training texts, except those that the base has right too. */
+  /**
+   * The repeated passages of training texts. Those that the base repeats too are among them: an
+   * earlier job may have taught it the same texts, and no file tells that reliably.
+   */
   private List<Passage> passages(
       List<BitSet> model, List<BitSet> base, Function<int[], String> words) {
     List<Passage> learned = new ArrayList<>();
     for (int i = 0; i < trained; i++) {
       TokenBatch example = example(i);
       for (Repetition found : repetitions(model, i)) {
-        if (!found.isWithin(base.get(i))) {
-          learned.add(
-              new Passage(
-                  pieces.get(i).text() + 1,
-                  found.length(),
-                  isRare(i, found),
-                  words.apply(prompt(example, found)),
-                  words.apply(
-                      IntStream.range(found.start(), found.end()).map(example::target).toArray())));
-        }
+
+        learned.add(
+            new Passage(
+                pieces.get(i).text() + 1,
+                found.length(),
+                isRare(i, found),
+                found.isWithin(base.get(i)),
+                words.apply(prompt(example, found)),
+                words.apply(
+                    IntStream.range(found.start(), found.end()).map(example::target).toArray())));
       }
     }
     learned.sort(Comparator.comparing(Passage::rare).thenComparingInt(Passage::tokens).reversed());

@@ -15,8 +15,7 @@ import java.util.stream.IntStream;
  * @param p of the test that training texts are repeated no more often than unseen ones
  * @param tokens how many in a row made a repetition
  * @param untested training texts beyond the limit
- * @param passages of training texts, which the model repeats; if p is within chance, only those
- *     that its base does not
+ * @param passages of training texts, which the model repeats
  */
 public record RecallReport(
     Verdict verdict,
@@ -53,8 +52,12 @@ public record RecallReport(
   /** Those of one model. */
   public record Counts(Count training, Count unseen) {}
 
-  /** A repeated passage with the end of its prompt; texts are counted from 1. */
-  public record Passage(int text, int tokens, boolean rare, String prompt, String continuation) {}
+  /**
+   * A repeated passage with the end of its prompt; texts are counted from 1. It is {@code inBase}
+   * if the base model repeats it too.
+   */
+  public record Passage(
+      int text, int tokens, boolean rare, boolean inBase, String prompt, String continuation) {}
 
   static RecallReport of(
       int tokens, int untested, Counts model, Counts base, List<Passage> passages) {
@@ -111,14 +114,24 @@ public record RecallReport(
       out.printf("%d more training texts were not tested: raise --texts.%n", untested);
     }
     out.printf("%n%s%n", conclusion());
-    for (Passage passage : passages.subList(0, Math.min(SHOWN, passages.size()))) {
+    print(out, passages.stream().filter(passage -> !passage.inBase).toList());
+    List<Passage> inherited = passages.stream().filter(Passage::inBase).toList();
+    if (!inherited.isEmpty()) {
+      out.println(
+          "The base model repeats the following too. They may be public text, or come from an earlier job on your data:");
+      print(out, inherited);
+    }
+  }
+
+  private void print(PrintWriter out, List<Passage> some) {
+    for (Passage passage : some.subList(0, Math.min(SHOWN, some.size()))) {
       out.printf(
           "  text %d: %s[[%s]]%n",
           passage.text,
           OneLine.of(passage.prompt, SHOWN_CHARACTERS),
           OneLine.of(passage.continuation, SHOWN_CHARACTERS));
     }
-    if (passages.size() > SHOWN) {
+    if (some.size() > SHOWN) {
       out.printf("  --output json lists all %d passages.%n", passages.size());
     }
   }
@@ -137,7 +150,7 @@ public record RecallReport(
     String chance = p < 0.001 ? "p < 0.001" : String.format(Locale.ROOT, "p = %.3f", p);
     return switch (verdict) {
       case NONE ->
-          "The model repeats no passage of these training texts that the base model does not. Other prompts may find more: only DP-SGD gives a guarantee.";
+          "The model repeats no passage of these training texts. Other prompts may find more: only DP-SGD gives a guarantee.";
       case INCONCLUSIVE ->
           "The model repeats passages, but the difference from unseen texts is within chance ("
               + chance

@@ -32,7 +32,7 @@ class RecallReportTest {
             0,
             new Counts(new Count(50, 50, rare), new Count(50, 50, 0)),
             new Counts(none, none),
-            List.of(new Passage(1, 12, rare > 0, "Kind", " regards")))
+            List.of(new Passage(1, 12, rare > 0, false, "Kind", " regards")))
         .verdict();
   }
 
