@@ -201,4 +201,26 @@ class FineTuningDataTest {
     assertThat(work.run(0, "model export --model ~second --format peft --out ~adapter"))
         .contains("--model first --format safetensors");
   }
+
+  @Test
+  void anAnswerWithLossFalseIsNoTargetAndUnreadKeysAreNamed() throws IOException {
+    work.write(
+        "chats.jsonl",
+        IntStream.range(0, 15)
+            .mapToObj(
+                i ->
+                    """
+                    {"messages": [{"role": "user", "content": "q%d", "name": null}, {"role": "assistant", "content": "wrong", "loss": false}, \
+                    {"role": "user", "content": "again"}, {"role": "assistant", "content": "right", "loss": true, "loss_scale": 0}]}
+                    """
+                        .formatted(i))
+            .collect(Collectors.joining()));
+    job("from: tiny", "");
+    work.write(
+        "site.yaml",
+        "{coordinator: {host: 127.0.0.1, port: 1}, home: home, data: chats.jsonl, tls: {certificate: a, key: b, ca: c}}");
+    assertThat(work.run(0, "client data --config ~site.yaml --job ~job.yaml"))
+        .contains("[[right", "in 15 rows, a message has keys that are not read: loss_scale.")
+        .doesNotContain("[[wrong");
+  }
 }

@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -56,12 +57,12 @@ public final class ConversationRow {
       List.of("image", "images", "image_url", "audio", "audios", "video", "videos");
 
   /** Keys of a row or a message that are false where an answer must not be learned. */
-  private static final List<String> VERDICTS = List.of("label", "kto_tag", "train");
+  private static final List<String> VERDICTS = List.of("label", "kto_tag", "loss", "train");
 
   private final Map<String, JsonRows.Value> row;
   private final List<Message> messages = new ArrayList<>();
 
-  /** What verdicts on single answers have to say, each once for the row. */
+  /** What is remarked of single messages, each once for the row. */
   private final Set<String> ofMessages = new LinkedHashSet<>();
 
   private ConversationRow(Map<String, JsonRows.Value> row) {
@@ -209,7 +210,9 @@ public final class ConversationRow {
   }
 
   private Message message(JsonNode message, String where, boolean learned) throws BadTextException {
-    String name = message.path(message.has("role") ? "role" : "from").asText();
+    String roleKey = message.has("role") ? "role" : "from";
+    String contentKey = message.has("content") ? "content" : "value";
+    String name = message.path(roleKey).asText();
     Role role = ROLES.get(name.strip().toLowerCase(Locale.ROOT));
     if (role == null) {
       throw new BadTextException(
@@ -235,17 +238,41 @@ public final class ConversationRow {
           .flatMap(key -> remarkOn("a message's " + key, message.path(key)).stream())
           .forEach(ofMessages::add);
     }
+    nameUnread(
+        message,
+        key -> VERDICTS.contains(key) || List.of(roleKey, contentKey, "weight").contains(key));
+    for (JsonNode part : message.path(contentKey)) {
+      nameUnread(part, List.of("type", "text")::contains);
+    }
     return new Message(
         role,
-        content(
-            message.path(message.has("content") ? "content" : "value"), "the content of " + where),
+        content(message.path(contentKey), "the content of " + where),
         learned
             && weight == 1
             && VERDICTS.stream().map(message::path).noneMatch(ConversationRow::isFalse));
   }
 
+  /** Another tool may mark a bad answer by any key. Parquet gives null for one that is absent. */
+  private void nameUnread(JsonNode object, Predicate<String> isRead) {
+    List<String> unread =
+        object
+            .propertyStream()
+            .filter(entry -> !isRead.test(entry.getKey()) && !isEmpty(entry.getValue()))
+            .map(Map.Entry::getKey)
+            .toList();
+    if (!unread.isEmpty()) {
+      ofMessages.add(
+          "a message has keys that are not read: %s. To keep an answer from being learned, give it weight: 0"
+              .formatted(DataErrors.shown(unread)));
+    }
+  }
+
+  private static boolean isEmpty(JsonNode value) {
+    return value.isEmpty() && value.asText("").isEmpty();
+  }
+
   private static void requireEmpty(String key, JsonNode value) throws BadTextException {
-    if (!value.isEmpty() || !value.asText("").isEmpty()) {
+    if (!isEmpty(value)) {
       throw new BadTextException(
           key
               + " is not supported: "
