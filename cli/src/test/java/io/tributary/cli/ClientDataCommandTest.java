@@ -9,6 +9,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,7 +64,11 @@ class ClientDataCommandTest {
 
   @Test
   void endsWithZeroWhenAllIsWellOrOnlyWarned() throws IOException {
-    Ran ran = run("ham,hello\njunk,buy\nham,bye\n", "--job", job());
+    String rows =
+        IntStream.range(0, 40)
+            .mapToObj(i -> "ham,hi " + i + "\njunk,buy " + i + "\n")
+            .collect(Collectors.joining());
+    Ran ran = run(rows, "--job", job());
     assertThat(ran.exitCode()).as(ran.err()).isZero();
     assertThat(ran.out()).contains("junk -> spam").contains("No problems were found.");
     Ran warned = run("ham,hello\nham,hello\nham,\n", "--job", job());
@@ -97,6 +103,9 @@ class ClientDataCommandTest {
     assertThat(report.path("labels").get(1).path("name").asText()).isEqualTo("spam");
     assertThat(report.path("for-job").path("training-examples").asInt()).isBetween(1, 2);
     assertThat(report.path("for-job").path("steps-per-round").asInt()).isEqualTo(1);
-    assertThat(report.path("problems").isEmpty()).isTrue();
+    assertThat(report.path("problems").findValuesAsText("message"))
+        .singleElement()
+        .asString()
+        .contains("only the training set has");
   }
 }

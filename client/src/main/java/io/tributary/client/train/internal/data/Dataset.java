@@ -2,6 +2,7 @@ package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.targets.Misfits;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
@@ -10,13 +11,17 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -164,6 +169,35 @@ public abstract class Dataset {
     return Review.NONE;
   }
 
+  /** Warns of the classes that only one side of a split has, given the class of each record. */
+  final List<String> oneSidedClasses(IntStream training, IntStream validation) {
+    Set<String> trained = classesAmong(training);
+    Set<String> validated = classesAmong(validation);
+    List<String> unscored = trained.stream().filter(name -> !validated.contains(name)).toList();
+    List<String> untrained = validated.stream().filter(name -> !trained.contains(name)).toList();
+    List<String> warnings = new ArrayList<>();
+    if (!unscored.isEmpty() && !validated.isEmpty()) {
+      warnings.add(
+          "classes that only the training set has, so this site's scores say nothing of them: "
+              + DataProblems.some(unscored));
+    }
+    if (!untrained.isEmpty() && !trained.isEmpty()) {
+      warnings.add(
+          "classes that only the validation set has, so this site does not train on them: "
+              + DataProblems.some(untrained));
+    }
+    return warnings;
+  }
+
+  private Set<String> classesAmong(IntStream labels) {
+    List<String> names = job.data().classNames();
+    return labels
+        .distinct()
+        .limit(names.size())
+        .mapToObj(names::get)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
   static List<int[]> filter(int[][] records, IntPredicate usable) {
     List<int[]> kept =
         Stream.of(records)
@@ -174,5 +208,9 @@ public abstract class Dataset {
       throw new TaskRefusedException("its training set or its validation set has no usable record");
     }
     return kept;
+  }
+
+  static List<DataProblem> withWarnings(List<DataProblem> problems, List<String> warnings) {
+    return Stream.concat(problems.stream(), warnings.stream().map(DataProblems::warning)).toList();
   }
 }

@@ -135,7 +135,7 @@ final class ImageData extends SequenceData implements RecordExamples {
         misfits.explanation().stream()
             .map(why -> new DataProblem(DataProblem.Severity.REFUSED, null, null, why))
             .toList(),
-        remarks());
+        Stream.concat(remarks().stream(), oneSidedClasses().stream()).toList());
   }
 
   private List<String> remarks() {

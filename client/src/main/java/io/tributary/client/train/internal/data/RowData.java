@@ -211,7 +211,22 @@ public class RowData extends Dataset {
 
   @Override
   public List<DataProblem> findings() {
-    return data.examples(job, oneClass, returnedBelow -> {}).reading().problems();
+    TableExamples all = data.examples(job, oneClass, returnedBelow -> {});
+    List<DataProblem> problems = all.reading().problems();
+    return job.data().classNames() == null
+            || problems.stream().anyMatch(problem -> problem.severity() == Severity.REFUSED)
+        ? problems
+        : withWarnings(problems, oneSidedClasses(labels(all.training()), labels(all.heldOut())));
+  }
+
+  private IntStream labels(ScaledRows rows) {
+    float[] row = new float[model().inputs() + 1];
+    return IntStream.range(0, rows.count())
+        .map(
+            index -> {
+              rows.source().read(index, row);
+              return (int) row[row.length - 1];
+            });
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.tributary.client.train.internal.data;
 
-import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.internal.files.DataProblems;
@@ -9,16 +8,19 @@ import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.scoring.Bootstrap;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -109,7 +111,27 @@ abstract class SequenceData extends Dataset {
         isRunningText() && records.size() < Bootstrap.MIN_RECORDS);
   }
 
-  static List<DataProblem> withWarnings(List<DataProblem> problems, List<String> warnings) {
-    return Stream.concat(problems.stream(), warnings.stream().map(DataProblems::warning)).toList();
+  /** Warns of a classifier's classes that only one side of the split has. */
+  final List<String> oneSidedClasses() {
+    if (job.objective() != Objective.CLASSIFICATION) {
+      return List.of();
+    }
+    try {
+      ExampleSource split = orRefuse(this::examples);
+      return oneSidedClasses(labels(split.training(0, 0)), labels(split.heldOut()));
+    } catch (TaskRefusedException thereIsNoSplit) {
+      return List.of();
+    }
+  }
+
+  private IntStream labels(Examples examples) {
+    TokenBatch one = TokenBatch.of(model, 1);
+    return IntStream.range(0, examples.count())
+        .map(
+            index -> {
+              one.clear();
+              examples.fill(index, one, 0);
+              return one.target(0);
+            });
   }
 }

@@ -132,6 +132,9 @@ abstract class TextData extends SequenceData {
       found.add(
           "classes of the job that no text here has: " + DataProblems.some(fit.absentClasses()));
     }
+    if (fit.unknownLabels().isEmpty()) {
+      found.addAll(oneSidedClasses());
+    }
     if (fit.truncated() > 0) {
       found.add(
           "%s of %s texts are longer than the %s tokens that the model reads: their ends are cut off"
