@@ -10,6 +10,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
@@ -109,10 +110,17 @@ public final class ModelOrigin {
                       .data(
                           DataRules.builder()
                               .classes(model.classes().isEmpty() ? null : model.classes())
+                              .beginToken(isPretrainedLanguageModel())
                               .build())
                       .local(LocalTraining.ofSteps(1, 1, 1))
                       .round(RoundRules.builder().cohort(1).build())
                       .build());
         });
+  }
+
+  /** A model of round 0 is an import. */
+  private boolean isPretrainedLanguageModel() {
+    return Objective.of(config) == Objective.LANGUAGE_MODEL
+        && (config.base() != null || model.description().round() == 0);
   }
 }

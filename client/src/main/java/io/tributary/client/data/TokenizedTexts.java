@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.texts.PrefixedTokens;
 import io.tributary.client.data.internal.texts.TextEncoder;
 import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.common.job.JobSpec;
@@ -31,6 +32,17 @@ public final class TokenizedTexts {
     TextEncoder.Encoded encoded =
         new TextEncoder(tokenizer, heapBytes).encode(dataset.bytes(), dataset.texts());
     return new TokenizedTexts(encoded.tokens(), encoded.marks(), encoded.texts());
+  }
+
+  /**
+   * The same texts, each with the tokenizer's begin token if the job has {@code data.begin-token}.
+   */
+  public TokenizedTexts forJob(JobSpec job) {
+    if (job.data().beginToken() == null || marks.prefix().length == 0) {
+      return this;
+    }
+    PrefixedTokens prefixed = new PrefixedTokens(tokens, texts, marks.prefix());
+    return new TokenizedTexts(prefixed, marks, prefixed.texts());
   }
 
   /** All tokens, in order, with what parts the texts between them. */

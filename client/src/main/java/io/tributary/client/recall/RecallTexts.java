@@ -176,7 +176,7 @@ public final class RecallTexts {
         job.objective() == Objective.LANGUAGE_MODEL,
         "an encoder-decoder continues no plain text, so only its conversations can be tested");
     TextModelConfig model = job.model().textConfig();
-    TokenizedTexts all = data.readBy(model).orElseThrow();
+    TokenizedTexts all = data.readBy(model).orElseThrow().forJob(job);
     SingleTexts texts = all.single(job);
     for (int text = 0; text < all.count(); text++) {
       SingleTexts.Text place = texts.text(text);
@@ -195,9 +195,7 @@ public final class RecallTexts {
   }
 
   private static Piece window(int text, TextTokens tokens, int start, int end) {
-    return new Piece(
-        text,
-        batch -> batch.setWindow(0, IntStream.range(start, end).map(tokens::token).toArray()));
+    return new Piece(text, batch -> batch.setWindow(0, tokens.window(start, end)));
   }
 
   /**

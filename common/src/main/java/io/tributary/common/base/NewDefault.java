@@ -20,6 +20,7 @@ public enum NewDefault {
   SETTINGS_OF_INITIAL_WEIGHTS(Release.E71CF6D4, Sites.ALL),
   PASS_EACH_ROUND(Release.D3DFAFFE, Sites.ALL),
   PASS_OVER_ALL_ROUNDS(Release.D3DFAFFE, Sites.NEWER),
+  BEGIN_TOKEN(Release.D3DFAFFE, Sites.NEWER),
   FULL_WEIGHTS(Release.D3DFAFFE, Sites.ALL),
   BEST_ROUND(Release.D3DFAFFE, Sites.ALL);
 

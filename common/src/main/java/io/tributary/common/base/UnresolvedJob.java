@@ -120,6 +120,11 @@ public final class UnresolvedJob {
     return Optional.ofNullable(keys.at("/model/tuning").get("tokens")).filter(any -> !any.isNull());
   }
 
+  /** Whether {@code data.begin-token} follows from the tokenizer. */
+  public boolean leavesBeginTokenOpen() {
+    return !keys.path("data").hasNonNull("begin-token") && takes(NewDefault.BEGIN_TOKEN);
+  }
+
   /** Whether the job says {@code model.context-length}. */
   public boolean statesContextLength() {
     return keys.get("model").hasNonNull("context-length");

@@ -31,6 +31,8 @@ import java.util.Set;
  * @param columns of which a job with {@code objective: statistics} asks
  * @param stratified true: of each class of a table exactly the share is held out; null: by chance
  * @param augment random changes of the images that a pretrained model trains on; null for none
+ * @param beginToken true: a language model reads plain text after the begin token that its
+ *     tokenizer adds; null: without it
  */
 public record DataRules(
     Double heldOutShare,
@@ -41,7 +43,8 @@ public record DataRules(
     ImageSize image,
     List<Statistics.Column> columns,
     Boolean stratified,
-    Augmentation augment) {
+    Augmentation augment,
+    Boolean beginToken) {
   /** A tenth is held out. */
   public static final DataRules DEFAULT = builder().build();
 
@@ -53,7 +56,7 @@ public record DataRules(
 
   private static final double DEFAULT_MASKED_SHARE = 0.15;
 
-  private static final int MAX_CLASS_CHARACTERS = 255;
+  private static final int MAX_CLASS_CHARACTERS = 200;
 
   /** Fills the default and checks each value by itself. */
   public DataRules {
@@ -107,6 +110,7 @@ public record DataRules(
       }
     }
     features = features == null ? null : features.stream().toList();
+    beginToken = Boolean.TRUE.equals(beginToken) ? true : null;
     stratified = Boolean.TRUE.equals(stratified) ? true : null;
     if (image != null || features == null || label == null || label.classes() == null) {
       Checks.absent("data.stratified", stratified, "tables with classes");
@@ -118,6 +122,30 @@ public record DataRules(
       classes = List.copyOf(classes);
       requireClassNames(classes);
     }
+  }
+
+  /** Rules without a begin token. */
+  public DataRules(
+      Double heldOutShare,
+      Double maskedShare,
+      List<String> classes,
+      List<Feature> features,
+      Label label,
+      ImageSize image,
+      List<Statistics.Column> columns,
+      Boolean stratified,
+      Augmentation augment) {
+    this(
+        heldOutShare,
+        maskedShare,
+        classes,
+        features,
+        label,
+        image,
+        columns,
+        stratified,
+        augment,
+        null);
   }
 
   /** Rules without augmentation. */
@@ -171,6 +199,9 @@ public record DataRules(
     }
     if (maskedShare != null && !objective.hidesTokens()) {
       throw notUsed("masked-share", maskedShare, objective, "masked-language-model or infilling");
+    }
+    if (beginToken != null && objective != Objective.LANGUAGE_MODEL) {
+      throw notUsed("begin-token", true, objective, "language-model");
     }
     if (!(model instanceof TextModelConfig text)) {
       return this; // what the classes of an external network are is between job and trainers
@@ -250,6 +281,7 @@ public record DataRules(
     private List<Statistics.Column> columns;
     private Boolean stratified;
     private Augmentation augment;
+    private Boolean beginToken;
 
     private Builder() {}
 
@@ -298,10 +330,24 @@ public record DataRules(
       return this;
     }
 
+    public Builder beginToken(Boolean beginToken) {
+      this.beginToken = beginToken;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public DataRules build() {
       return new DataRules(
-          heldOutShare, maskedShare, classes, features, label, image, columns, stratified, augment);
+          heldOutShare,
+          maskedShare,
+          classes,
+          features,
+          label,
+          image,
+          columns,
+          stratified,
+          augment,
+          beginToken);
     }
   }
 }

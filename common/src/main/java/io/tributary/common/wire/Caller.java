@@ -49,6 +49,9 @@ public record Caller(
   /** The same for a class name with punctuation, combining marks, or more than 63 characters. */
   public static final String CLASS_NAMES = "class-names/1";
 
+  /** The same for a job with {@code data.begin-token}. */
+  public static final String BEGIN_TOKENS = "begin-tokens/1";
+
   /** The same for a base model whose head pools directly, or starts at a prior. */
   public static final String HEADS = "heads/1";
 
@@ -117,6 +120,7 @@ public record Caller(
           TRAINED_TOKENS,
           CLASS_WEIGHTS,
           CLASS_NAMES,
+          BEGIN_TOKENS,
           MIN_PASSES,
           TRAINER_SETTINGS,
           TASK_JOBS,

@@ -110,7 +110,7 @@ class ObjectiveTest {
           data: {classes: [ham, ham]}         | data.classes has ham twice
           data: {classes: [ham, "a\\eb"]}      | data.classes has "a?b"
           data: {classes: [ham, " spam"]}     | begins with no space
-          data: {classes: [ham, ""]}          | 1 to 255 printable characters
+          data: {classes: [ham, ""]}          | 1 to 200 printable characters
           data: {classes: [ham, spam], masked-share: 0.1} | objective classification does not use it
           """)
   void classesThatDoNotFitAreRefused(String data, String message) {

@@ -2,7 +2,6 @@ package io.tributary.training.examples;
 
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.WindowExamples.Window;
-import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /** Language modelling: in a window of T + 1 tokens, each but the first is to be predicted. */
@@ -20,9 +19,7 @@ public final class NextTokenExamples extends WindowExamples {
 
   @Override
   void fill(Window window, RandomGenerator random, TokenBatch batch, int sequence) {
-    int[] tokens = new int[window.count()];
-    Arrays.setAll(tokens, i -> text().token(window.start() + i));
-    batch.setWindow(sequence, tokens);
+    batch.setWindow(sequence, text().window(window.start(), window.end()));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.tributary.training.examples;
 
+import java.util.stream.IntStream;
+
 /**
  * All tokens of a site's texts in one row. Bytes stay the bytes they are: a site's text is held
  * once, and a byte-level model reads it where it lies.
@@ -10,6 +12,11 @@ public interface TextTokens {
 
   /** The token at a place. */
   int token(int index);
+
+  /** The tokens that a causal model gets for a stretch. The first is read, but not predicted. */
+  default int[] window(int start, int end) {
+    return IntStream.range(start, end).map(this::token).toArray();
+  }
 
   /** UTF-8 text, each byte a token; not copied, never to be changed. */
   static TextTokens ofBytes(byte[] text) {

@@ -2,13 +2,16 @@ package io.tributary.training.jobs;
 
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.training.chat.ChatFormats;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
 import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseImport;
+import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.torch.TorchImport;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -104,7 +107,18 @@ public final class JobFiles {
   static JobSpec resolve(UnresolvedJob job, BaseImport imported, IntSupplier sites) {
     BaseImport base = HeadPooling.forJob(imported, job);
     JobSpec resolved = job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
-    return TrainedTokens.addTo(resolved, job);
+    return TrainedTokens.addTo(
+        job.leavesBeginTokenOpen() ? withBeginToken(resolved) : resolved, job);
+  }
+
+  /**
+   * The key is set only where it changes something, so that older sites can take all other jobs.
+   */
+  private static JobSpec withBeginToken(JobSpec job) {
+    return job.objective() == Objective.LANGUAGE_MODEL
+            && ChatFiles.of(job.model().base()).tokenizer().addsBeginToken()
+        ? Kinds.with(job, "data", Kinds.with(job.data(), "begin-token", true))
+        : job;
   }
 
   static Optional<Path> local(UnresolvedJob job, Path directory) {

@@ -140,6 +140,25 @@ public record TokenizerFile(
     return read(file).requireDigest(file, digest);
   }
 
+  /**
+   * Whether it puts a special token before every text. A coordinator has no native tokenizer to
+   * ask.
+   */
+  public boolean addsBeginToken() {
+    try {
+      JsonNode processor =
+          JSON.reader()
+              .without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+              .at("/post_processor")
+              .readTree(json);
+      return processor.findValue("cls") != null
+          || processor.findValues("single").stream()
+              .anyMatch(template -> template.path(0).has("SpecialToken"));
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("it was written from a tree", e);
+    }
+  }
+
   /** Returns this tokenizer, if it is the one that a model was made for. */
   public TokenizerFile requireDigest(Path file, String wanted) {
     if (!digest.equals(wanted)) {

@@ -55,6 +55,7 @@ public record SiteVersion(List<String> capabilities) {
                             && job.data().features() == null
                         ? Caller.CLASS_WEIGHTS
                         : null,
+                    job.data().beginToken() != null ? Caller.BEGIN_TOKENS : null,
                     needsPeft(job.model()) ? Caller.PEFT : null,
                     needsHeads(job.model()) ? Caller.HEADS : null,
                     job.model().tuning() != null && job.model().tuning().quantization() != null
@@ -85,8 +86,15 @@ public record SiteVersion(List<String> capabilities) {
   }
 
   private Optional<String> unreadableClass(JobSpec job) {
-    if (capabilities.contains(Caller.CLASS_NAMES) || job.data().classes() == null) {
+    if (capabilities.contains(Caller.CLASS_NAMES)) {
       return Optional.empty();
+    }
+    if (job.data().classes() == null) {
+      // Tables could always have punctuation, but not the joiners that Persian is spelled with.
+      String names = job.data() + " " + job.analysis();
+      return names.contains("\u200c") || names.contains("\u200d")
+          ? Optional.of("names with zero-width joiners")
+          : Optional.empty();
     }
     return job.data().classes().stream()
         .filter(name -> !PLAIN_CLASS.matcher(name).matches())

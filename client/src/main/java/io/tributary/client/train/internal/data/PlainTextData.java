@@ -37,9 +37,10 @@ final class PlainTextData extends TextData {
 
   private TokenizedTexts tokenized() {
     return Require.stated(
-        data.readBy(model).orElse(null),
-        "the model needs the tokenizer.json that it was trained with, %s: put that file into its directory"
-            .formatted(model.tokenizer()));
+            data.readBy(model).orElse(null),
+            "the model needs the tokenizer.json that it was trained with, %s: put that file into its directory"
+                .formatted(model.tokenizer()))
+        .forJob(job);
   }
 
   @Override
