@@ -54,8 +54,8 @@ class JobNewTextsTest {
     here.write("names.csv", "text,label\none,Ann\ntwo,Bob\nthree,Cy\n");
     assertThat(here.run(2, "job new --from ~names.csv"))
         .contains("3 different labels on 3 examples");
-    here.write("news.csv", "text,label\none,Sci/Tech\ntwo,World\n");
-    assertThat(here.run(2, "job new --from ~news.csv")).contains("Sci/Tech", "data.labels");
+    here.write("news.csv", "text,label\none,Sci\u202eTech\ntwo,World\n");
+    assertThat(here.run(2, "job new --from ~news.csv")).contains("Sci?Tech", "data.labels");
     here.writeReviews("reviews.csv", "film");
     assertThat(here.run(2, "job new --from ~reviews.csv --sites 0")).contains("cohort is 0");
     assertThat(here.run(2, "job new --from ../examples/patients/north.csv"))

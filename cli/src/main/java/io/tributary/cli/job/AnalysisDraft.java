@@ -284,7 +284,8 @@ final class AnalysisDraft {
                   key,
                   asked.method));
     }
-    List<String> levels = new ArrayList<>(ColumnRoles.levels(column));
+    ClassOrder order = ClassOrder.of(column.values(), column.spellings(), ColumnRoles.EVENT_LAST);
+    List<String> levels = new ArrayList<>(order.classes());
     EventCoding coding =
         asked.isSurvival() ? EventCoding.of(column.name(), levels.get(1)) : EventCoding.MARKS_EVENT;
     if (coding == EventCoding.MARKS_NO_EVENT) {
@@ -294,7 +295,8 @@ final class AnalysisDraft {
     String name = OneLine.of(column.name());
     String guess =
         switch (coding) {
-          case MARKS_EVENT -> JobDraft.ASSUMED;
+          case MARKS_EVENT ->
+              order.reason() == ClassOrder.Reason.NAME ? JobDraft.ASSUMED : JobDraft.WARNING;
           case MARKS_NO_EVENT -> JobDraft.WARNING + name + " seems to mark the censored rows, so ";
           case AMBIGUOUS ->
               JobDraft.WARNING
@@ -303,7 +305,12 @@ final class AnalysisDraft {
                   + " marks the censored rows in some tables, and the events in others. Check that ";
         };
     lines.add(
-        guess + "the event is %s = %s; if not, swap its values".formatted(name, levels.get(1)));
+        guess
+            + "the event is %s = %s%s; if not, swap its values"
+                .formatted(
+                    name,
+                    levels.get(1),
+                    coding == EventCoding.MARKS_NO_EVENT ? "" : order.reason().clause));
   }
 
   /** A name that looks like a number or a truth value needs quotes. */

@@ -8,6 +8,7 @@ import io.tributary.common.model.Feature;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -119,6 +120,11 @@ final class ColumnProfile {
               : JobDraft.values(column().spellings());
     }
     return values;
+  }
+
+  /** How often each spelling of the values occurs. */
+  Map<String, Long> spellings() {
+    return wording != null ? wording.spellings() : column().spellings();
   }
 
   boolean isCategory() {

@@ -1,5 +1,6 @@
 package io.tributary.cli.job;
 
+import io.tributary.client.data.cells.Words;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -13,12 +14,16 @@ enum ColumnRoles {
       "exposure( (time|years|days))?|(person|patient|p) ?(years?|yrs|days|months|time)|py|(time|years|days) at risk"),
   SITE("(inst(itution)?|site|cent(er|re)|hospital|clinic)( ?(name|id|code|no))?");
 
-  private static final Pattern NO_EVENT =
-      Pattern.compile(
-          "(?i)no?|(no|not|non)[-_ ].*|none|(right[-_ ]?)?cens(or(ed|ing)?)?|lost.*|.*[-_ ]free|false|neg(ative)?|absent|alive|living|surviv(ed|or)|control|healthy|well|normal|benign|good|nein");
-  private static final Pattern AN_EVENT =
-      Pattern.compile(
-          "(?i)yes|true|pos(itive)?|dead|death|died|deceased|event|case|ill|sick|diseased?|relapsed?");
+  /** These mean no event in a study, though a classifier may well look for them. */
+  private static final Pattern NO_EVENT = Pattern.compile("(?i)lost.*|good");
+
+  /** Puts the likely reference first, and the likely event last. */
+  static final Comparator<String> EVENT_LAST =
+      Comparator.comparingInt(
+              (String value) -> NO_EVENT.matcher(value).matches() ? -1 : ClassOrder.sign(value))
+          .thenComparingDouble(
+              value ->
+                  Words.key(value).matches("-?\\d+") ? Double.parseDouble(Words.key(value)) : 0);
 
   private final Pattern names;
 
@@ -36,12 +41,6 @@ enum ColumnRoles {
 
   /** A category's values, with the likely reference first and the likely event last. */
   static List<String> levels(ColumnProfile column) {
-    return column.values().stream()
-        .sorted(
-            Comparator.comparing((String value) -> !NO_EVENT.matcher(value).matches())
-                .thenComparing(value -> AN_EVENT.matcher(value).matches())
-                .thenComparingDouble(
-                    value -> value.matches("-?\\d+") ? Double.parseDouble(value) : 0))
-        .toList();
+    return column.values().stream().sorted(EVENT_LAST).toList();
   }
 }

@@ -13,9 +13,9 @@ import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -134,18 +134,27 @@ public final class FineTuningDraft {
           + JobDraft.words(checked(task.types(), from))
           + end;
     }
+    List<String> all =
+        (objective == Objective.MULTI_LABEL ? task.labelSets() : task.labels()).toList();
+    // A program may have saved the code 1 as 1.0. Beside other names, 1.0 is a name.
+    boolean codes =
+        all.stream().distinct().map(Words::key).allMatch(label -> label.matches("-?[0-9]+"));
     Map<String, Long> labels =
-        (objective == Objective.MULTI_LABEL ? task.labelSets() : task.labels())
-            .collect(Collectors.groupingBy(Words::key, TreeMap::new, Collectors.counting()));
+        all.stream()
+            .collect(
+                Collectors.groupingBy(
+                    label ->
+                        codes ? Words.key(label) : Normalizer.normalize(label, Normalizer.Form.NFC),
+                    TreeMap::new,
+                    Collectors.counting()));
     List<String> classes = classes(labels, from);
+    ClassOrder order = ClassOrder.of(classes, labels);
     List<String> twice =
         labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
     return "classes: "
-        + JobDraft.words(classes)
-        + end
-        + (classes.size() == 2
-            ? "# The second class is the positive one, for precision, recall and F1.\n"
-            : "")
+        + (objective == Objective.MULTI_LABEL
+            ? JobDraft.words(classes) + end + task.splitRemark()
+            : JobDraft.words(order.classes()) + end + order.remark() + task.unsplitRemark())
         + (twice.isEmpty()
             ? ""
             : "# WARNING: taken as the same classes in another case or spelling: "
@@ -166,10 +175,7 @@ public final class FineTuningDraft {
     if (classes.stream().allMatch(label -> label.matches("[0-9]{1,9}"))) {
       classes.sort(Comparator.comparingInt(Integer::parseInt));
     }
-    if (classes.size() == 2
-        && classes.get(1).matches("(?i)normal|healthy|benign|control|no(n|t)?[ _-].*")) {
-      Collections.reverse(classes); // so that recall is the sensitivity
-    }
+
     return checked(classes, from);
   }
 

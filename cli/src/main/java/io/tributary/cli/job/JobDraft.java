@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -55,7 +56,7 @@ public final class JobDraft {
         found.features(),
         label.name(),
         found.predictsNumber() ? label.range() : null,
-        label.values(),
+        ClassOrder.of(label.values(), label.spellings()),
         sites);
   }
 
@@ -89,7 +90,9 @@ public final class JobDraft {
         features,
         label,
         scaling(found.columns().get(labelAt)),
-        asked.get(labelAt).values(),
+        ClassOrder.of(
+            Objects.requireNonNullElse(asked.get(labelAt).values(), List.of()),
+            found.columns().get(labelAt).cells()),
         sites);
   }
 
@@ -133,13 +136,13 @@ public final class JobDraft {
         : "mean: " + Word.of(of.mean()) + ", deviation: " + Word.of(of.deviation());
   }
 
-  /** The label has a scaling, or else values. */
+  /** The label has a scaling, or else classes. */
   private static String draft(
       String name,
       List<String> features,
       String label,
       String scaling,
-      Collection<String> values,
+      ClassOrder order,
       int sites) {
     boolean number = scaling != null;
     String job =
@@ -167,10 +170,7 @@ public final class JobDraft {
                 Word.yaml(label),
                 number
                     ? scaling + "}"
-                    : "classes: "
-                        + words(values)
-                        + "}"
-                        + (values.size() == 2 ? "  # the second is the one to look for" : ""),
+                    : ("classes: " + words(order.classes()) + "}\n  " + order.remark()).strip(),
                 number ? "linear-regression" : "logistic-regression",
                 sites);
     JobSpec unusedValid = JobSpec.fromYaml(job);

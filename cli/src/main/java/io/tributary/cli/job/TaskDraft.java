@@ -3,6 +3,7 @@ package io.tributary.cli.job;
 import io.tributary.cli.Usage;
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
+import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.targets.TargetReader;
@@ -15,6 +16,7 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -71,20 +73,50 @@ final class TaskDraft {
     if (possible.size() == 1) {
       return possible.get(0);
     }
-    if (labels().anyMatch(label -> label.matches("(?s)\\[.*]|.*[;|].*"))
-        || commasSeparateLabels()) {
+    if (cellsHoldSeveralLabels()) {
       return Objective.MULTI_LABEL;
     }
     return areQuantities() ? Objective.REGRESSION : Objective.CLASSIFICATION;
   }
 
-  /** A comma may also be part of a number or a name, so one of the parts must occur alone. */
-  private boolean commasSeparateLabels() {
+  /**
+   * A separator may also be part of a name. So one of a cell's parts must occur in another cell
+   * too, and after a mere comma it must occur alone.
+   */
+  private boolean cellsHoldSeveralLabels() {
     Set<String> cells = labels().map(String::strip).collect(Collectors.toSet());
-    return cells.stream()
-        .filter(cell -> cell.contains(",") && !Numeral.of(cell).isNumber())
-        .flatMap(cell -> TargetReader.labelsIn(cell).stream())
-        .anyMatch(cells::contains);
+    Set<String> seen = new HashSet<>();
+    for (String cell : cells) {
+      List<String> parts = LabelCells.WITHOUT_CLASSES.split(cell);
+      if (parts.size() > 1 && !Numeral.of(cell).isNumber()) {
+        boolean commas = !cell.matches("(?s).*[;|].*");
+        if (parts.stream()
+            .distinct()
+            .anyMatch(part -> cells.contains(part) || (!commas && !seen.add(part)))) {
+          return true;
+        }
+      }
+    }
+    return cells.stream().anyMatch(cell -> cell.matches("(?s)\\[(['\"].*|.*,.*)?]"))
+        || (!cells.isEmpty() && cells.stream().allMatch(cell -> cell.matches("(?s)\\[.*]")));
+  }
+
+  /** Returns the draft's line on cells that might be one name each; empty if there are none. */
+  String splitRemark() {
+    return labels()
+            .anyMatch(
+                cell -> !cell.startsWith("[") && LabelCells.WITHOUT_CLASSES.split(cell).size() > 1)
+        ? JobDraft.ASSUMED
+            + "the signs , ; and | separate labels. If each cell names one class, add --objective classification\n"
+        : "";
+  }
+
+  /** Returns the draft's line on names that might be several labels; empty if there are none. */
+  String unsplitRemark() {
+    return labels().anyMatch(cell -> cell.contains(";") || cell.contains("|"))
+        ? JobDraft.ASSUMED
+            + "the signs ; and | are parts of names. If they separate labels, add --objective multi-label\n"
+        : "";
   }
 
   private boolean areQuantities() {
@@ -99,7 +131,7 @@ final class TaskDraft {
   Stream<String> labelSets() {
     return Stream.concat(
         texts().flatMap(text -> text.markup().labels().stream()),
-        labels().flatMap(cell -> TargetReader.labelsIn(cell).stream()));
+        labels().flatMap(cell -> LabelCells.WITHOUT_CLASSES.split(cell).stream()));
   }
 
   /** Whether the tags mark entities, and are not such as parts of speech. */

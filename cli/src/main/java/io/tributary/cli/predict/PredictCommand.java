@@ -16,6 +16,7 @@ import io.tributary.client.data.Rows;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextRows;
+import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
@@ -458,10 +459,11 @@ final class PredictCommand extends Verb {
 
   private String chosen(double[] probabilities) {
     if (multiLabel) {
-      return IntStream.range(0, probabilities.length)
-          .filter(c -> probabilities[c] > Objects.requireNonNullElse(threshold, 0.5))
-          .mapToObj(classes::get)
-          .collect(Collectors.joining("|"));
+      return LabelCells.join(
+          IntStream.range(0, probabilities.length)
+              .filter(c -> probabilities[c] > Objects.requireNonNullElse(threshold, 0.5))
+              .mapToObj(classes::get)
+              .toList());
     }
     return classes.get(
         threshold == null

@@ -90,6 +90,9 @@ public final class TestScores {
       json.put("classes", types);
       json.put("absentClasses", absentClasses());
     }
+    if (classifies() && types.size() == 2) {
+      json.put("positiveClass", types.get(1));
+    }
     json.putAll(fields(model, scores));
     if (classifies()) {
       json.put(

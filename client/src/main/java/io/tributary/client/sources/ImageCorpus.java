@@ -11,6 +11,7 @@ import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.data.internal.images.ImageListing;
+import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.DataRules;
@@ -55,7 +56,7 @@ public final class ImageCorpus {
     this.root = SourceKeys.location(stated);
     this.classes = Objects.requireNonNullElse(data.classes(), List.of());
     this.labelColumns =
-        data.label() == null ? classes : List.of(data.label().name().split(",", -1));
+        data.label() == null ? classes : LabelColumns.named(data.label().name(), classes);
   }
 
   /** Whether there are images in folders, or a table that is plainly a list of them. */

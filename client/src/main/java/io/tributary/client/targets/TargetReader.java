@@ -2,6 +2,7 @@ package io.tributary.client.targets;
 
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
+import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
@@ -14,19 +15,18 @@ import io.tributary.common.tags.TagSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Reads a text's annotations as one head needs them. No text has a bearing on another, which DP-SGD
  * relies on.
  */
 public final class TargetReader {
-  private static final Pattern SEPARATORS = Pattern.compile("[,;|]|(?<=')\\s+(?=')");
 
   private final HeadRules head;
   private final List<String> classes;
   private final TagSet tags;
   private final Vocabulary known;
+  private final LabelCells cells;
 
   /** For a head with these classes; a regression has none. */
   public TargetReader(HeadRules head, List<String> classes) {
@@ -34,6 +34,7 @@ public final class TargetReader {
     this.classes = classes;
     this.tags = new TagSet(classes);
     this.known = Vocabulary.ofValues(names());
+    this.cells = new LabelCells(classes);
   }
 
   /** For a job that {@link JobSpec#readsAnnotations}. */
@@ -72,7 +73,7 @@ public final class TargetReader {
       return new Target.Missing();
     }
     return switch (head.kind()) {
-      case MULTI_LABEL -> classes(labelsIn(text.label()));
+      case MULTI_LABEL -> classes(cells.split(text.label()));
       case REGRESSION ->
           Float.isNaN(numberIn(text.label()))
               ? new Target.Unfit(
@@ -81,17 +82,6 @@ public final class TargetReader {
               : new Target.Value(numberIn(text.label()));
       default -> classes(List.of(text.label()));
     };
-  }
-
-  /**
-   * The labels in one cell: {@code a;b}, {@code a|b}, {@code a,b}, or a list as Python prints it.
-   */
-  public static List<String> labelsIn(String cell) {
-    return SEPARATORS
-        .splitAsStream(cell.replaceFirst("(?s)^\\[(.*)]$", "$1"))
-        .map(label -> Words.strip(label).replaceFirst("^(['\"])(.*)\\1$", "$2"))
-        .filter(label -> !label.isEmpty())
-        .toList();
   }
 
   /** The number in one cell; NaN if there is none, or if it may mean two, as 1,234 does. */

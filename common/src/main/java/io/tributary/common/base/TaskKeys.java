@@ -35,7 +35,9 @@ final class TaskKeys {
         || types.isEmpty()
         || !types
             .valueStream()
-            .allMatch(type -> type.isTextual() && !Tag.isEvident(type.asText()))) {
+            .allMatch(type -> type.isTextual() && !type.asText().equals(Tag.OUTSIDE))
+        // One name such as B-cell among others is a type.
+        || types.valueStream().allMatch(type -> type.asText().matches("[BI][-_].+"))) {
       throw new IllegalArgumentException(
           "data.entities is %s but must be a list of entity types, such as [PER, ORG]: tags belong in data.classes"
               .formatted(types));

@@ -53,7 +53,7 @@ public final class OneLine {
    */
   public static String of(String text, int maxCharacters) {
     StringBuilder shown = new StringBuilder(text.length());
-    text.codePoints().forEach(c -> shown.appendCodePoint(shown(c)));
+    text.codePoints().forEach(c -> shown.appendCodePoint(isSpelling(shown, c) ? c : shown(c)));
     String line = shown.toString().stripTrailing();
     return line.codePointCount(0, line.length()) <= maxCharacters
         ? line
@@ -66,6 +66,15 @@ public final class OneLine {
    */
   public static String ofEach(String text) {
     return text.lines().map(line -> of(line, Integer.MAX_VALUE)).collect(Collectors.joining("\n"));
+  }
+
+  /** Persian and the scripts of India spell words with joiners, which change a letter's shape. */
+  private static boolean isSpelling(CharSequence before, int c) {
+    if ((c != 0x200c && c != 0x200d) || before.isEmpty()) {
+      return false;
+    }
+    char letter = before.charAt(before.length() - 1);
+    return letter >= 0x620 && letter <= 0xdff;
   }
 
   private static int shown(int c) {

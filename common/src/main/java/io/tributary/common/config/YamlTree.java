@@ -38,7 +38,12 @@ public final class YamlTree {
     parser.nextToken();
     if (node instanceof ObjectNode group) {
       for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
-        group.set(key, withTexts(group.get(key), typeOf(type, key), parser));
+        JavaType member = typeOf(type, key);
+        if (member == null && type != null && type.isRecordType() && group.get(key).isArray()) {
+          // A list that the record lacks is a short form with names, such as data.entities.
+          member = ConfigReader.YAML.constructType(String[].class);
+        }
+        group.set(key, withTexts(group.get(key), member, parser));
       }
     } else if (node instanceof ArrayNode list) {
       for (int i = 0; i < list.size(); i++) {

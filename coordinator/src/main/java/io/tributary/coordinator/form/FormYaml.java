@@ -10,11 +10,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The YAML of a form, with each field on lines of its own. What was typed never becomes syntax. */
 final class FormYaml {
+  /** An item of a list, which may be quoted as in CSV. */
+  private static final Pattern ITEM = Pattern.compile(" *+\"((?:[^\"]|\"\")*+)\" *+(?=,|$)|[^,]+");
+
   private final List<String> lines = new ArrayList<>();
   private final List<Field> owners = new ArrayList<>();
 
@@ -154,7 +157,9 @@ final class FormYaml {
   }
 
   private static String list(String text) {
-    return Stream.of(text.split(",", -1))
+    return ITEM.matcher(text)
+        .results()
+        .map(item -> item.group(1) == null ? item.group() : item.group(1).replace("\"\"", "\""))
         .map(String::strip)
         .filter(item -> !item.isEmpty())
         .map(FormYaml::word)

@@ -22,7 +22,7 @@
         - {value: classification, label: One class for each text}
         - {value: multi-label, label: Several labels for each text}
         - {value: token-classification, label: Named entities}
-    - {key: data.classes, label: Classes, type: list, hint: 'As in the sites’ data, with commas: routine, urgent', when: {objective: [classification, multi-label]}}
+    - {key: data.classes, label: Classes, type: list, hint: 'As in the sites’ data, with commas: routine, urgent. Of two classes, the second is the positive one. Put a name with a comma in double quotes.', when: {objective: [classification, multi-label]}}
     - {key: data.entities, label: Entity types, type: list, hint: 'With commas: DRUG, DOSE', when: {objective: [token-classification]}}
     - &rounds {key: rounds, label: Rounds, type: number, value: 10, hint: How often the sites’ updates are averaged.}
     - &tuning
@@ -72,7 +72,7 @@
         - {value: classification, label: One class for each image}
         - {value: multi-label, label: Several labels for each image}
         - {value: regression, label: A number for each image}
-    - {key: data.classes, label: Classes, type: list, hint: 'As the sites’ folders or tables name them, with commas: normal, pneumonia', when: {objective: [classification, multi-label]}}
+    - {key: data.classes, label: Classes, type: list, hint: 'As the sites’ folders or tables name them, with commas: normal, pneumonia. Of two classes, the second is the positive one. Put a name with a comma in double quotes.', when: {objective: [classification, multi-label]}}
     - {key: data.label.range, label: Label range, type: range, hint: Such as 0 to 100., when: {objective: [regression]}}
     - *rounds
     - key: model.tuning.kind
@@ -200,7 +200,7 @@
         - {value: mlp, label: MLP classifier}
         - {value: linear-regression, label: Linear regression}
     - {key: data.label.name, label: Label column, type: text, offers: columns, hint: What the model predicts.}
-    - {key: data.label.classes, label: Classes, type: list, hint: 'With commas: healthy, ill', when: {model.preset: [logistic-regression, mlp]}}
+    - {key: data.label.classes, label: Classes, type: list, hint: 'With commas: healthy, ill. Of two classes, the second is the positive one. Put a name with a comma in double quotes.', when: {model.preset: [logistic-regression, mlp]}}
     - {key: data.label.range, label: Label range, type: range, hint: Such as 0 to 60., when: {model.preset: [linear-regression]}}
     - {key: data.features, label: Features, type: features, offers: columns, hint: 'Give a category its levels (no, yes), and a number its usual range (20 to 90). “If missing” is imputed for empty cells.'}
     - {key: rounds, label: Rounds, type: number, value: 20, hint: How often the sites’ updates are averaged.}

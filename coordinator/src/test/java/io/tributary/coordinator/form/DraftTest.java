@@ -246,4 +246,10 @@ survival   | analysis.time           | ''            | missing
         .asString()
         .contains("field=data.features", says);
   }
+
+  @Test
+  void aClassInQuotesKeepsItsComma() {
+    assertThat(draft("classifier", Map.of("data.classes", "Crohn's, \"x, y\" , 5\" disk")).yaml())
+        .contains("classes: ['Crohn''s', 'x, y', '5\" disk']");
+  }
 }

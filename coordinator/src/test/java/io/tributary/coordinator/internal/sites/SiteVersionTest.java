@@ -127,6 +127,10 @@ class SiteVersionTest {
             "its client lacks class names such as \"Crohn's disease\": this site must upgrade Tributary");
     assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job)).isEmpty();
     assertThat(older.objection(weighted(keys.formatted("Größe 1.0")))).isEmpty();
+    String table =
+        "model: {preset: mlp}, data: {features: [{name: x, range: [0, 1]}], label: {name: y, classes: [a, %s]}}";
+    assertThat(older.objection(weighted(table.formatted("Crohn's")))).isEmpty();
+    assertThat(older.objection(weighted(table.formatted("بی\u200cطرف")))).isPresent();
   }
 
   private static JobSpec weighted(String keys) {

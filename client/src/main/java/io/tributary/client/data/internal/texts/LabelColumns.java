@@ -2,6 +2,7 @@ package io.tributary.client.data.internal.texts;
 
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
+import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
@@ -9,7 +10,6 @@ import io.tributary.common.config.OneLine;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** A {@code data.label} such as {@code toxic,threat}: one column of 0 and 1 for each label. */
 public final class LabelColumns {
@@ -18,7 +18,7 @@ public final class LabelColumns {
   /** The columns that {@code data.label} names among these: itself, unless it is such a list. */
   public static List<String> named(String label, Collection<String> columns) {
     return label.contains(",") && !Vocabulary.ofNames(columns).contains(label)
-        ? Stream.of(label.split(",", -1)).map(Words::strip).toList()
+        ? new LabelCells(List.copyOf(columns)).split(label)
         : List.of(label);
   }
 
@@ -29,7 +29,7 @@ public final class LabelColumns {
     AnnotatedText row = row(List.of(), labels, cells);
     return row.label() != null
         ? row.label()
-        : row.markup().labels().isEmpty() ? "[]" : String.join("|", row.markup().labels());
+        : row.markup().labels().isEmpty() ? "[]" : LabelCells.join(row.markup().labels());
   }
 
   /** A row with the labels whose cells say yes. If one cell is missing, the row's label is. */
