@@ -1,0 +1,60 @@
+package io.tributary.common.head;
+
+/**
+ * A linear head. Its coefficients are one row for each output: the weights, and then the bias.
+ *
+ * @param width of the vectors that it reads
+ * @param hasBias false for a decoder's classifier, whose biases stay zero
+ */
+public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
+  /** With more, the solver would not fit a coordinator's default heap. */
+  public static final int MAX_COEFFICIENTS = 300_000;
+
+  /** What the head minimizes. */
+  public enum Loss {
+    /** One class for each vector. */
+    SOFTMAX,
+    /** Any number of labels. */
+    LOGISTIC,
+    /** A number. The loss is half the squared error. */
+    SQUARED
+  }
+
+  public int size() {
+    return outputs * (width + 1);
+  }
+
+  /** Returns the index of an output's first weight. */
+  public int row(int output) {
+    return output * (width + 1);
+  }
+
+  /** Returns the index of an output's bias. */
+  public int bias(int output) {
+    return row(output) + width;
+  }
+
+  /** Returns a head's logits for one vector. */
+  public double[] logits(float[] head, float[] vector) {
+    double[] logits = new double[outputs];
+    for (int output = 0; output < outputs; output++) {
+      logits[output] = head[bias(output)] + Dense.dot(head, row(output), vector);
+    }
+    return logits;
+  }
+
+  /**
+   * Centres each column over the classes, which changes no softmax and can only lower the ridge.
+   */
+  void centre(float[] head) {
+    for (int i = 0; loss == Loss.SOFTMAX && i <= width; i++) {
+      double sum = 0;
+      for (int output = 0; output < outputs; output++) {
+        sum += head[row(output) + i];
+      }
+      for (int output = 0; output < outputs; output++) {
+        head[row(output) + i] -= (float) (sum / outputs);
+      }
+    }
+  }
+}

@@ -1,0 +1,279 @@
+package io.tributary.common.head;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Solves a head: from the total of each exchange it makes the head to offer in the next. One solver
+ * serves all solves of a job, and its steps are pure.
+ *
+ * <pre>
+ * CENSUS ─► SEARCHING for the ridge ─► REFINING at the best one ─► SOLVED, or NO_BETTER
+ *    └─► LACKS_CLASSES
+ * </pre>
+ */
+public final class HeadSolver {
+  /** A solve ends after so many exchanges, with the best head that it has. */
+  public static final int MAX_EXCHANGES = 100;
+
+  /** The search ends after so many, which leaves the rest for refining. */
+  private static final int MAX_SEARCHING = 70;
+
+  // The expected gains below which a head is good enough to judge its ridge by, and to be kept.
+  private static final double ROUGH = 2e-3;
+  private static final double EXACT = 1e-7;
+
+  // Many classes converge slowly, so after so many exchanges a larger gain is left.
+  private static final int PATIENCE = 30;
+  private static final double NEARLY_EXACT = 1e-5;
+
+  /**
+   * By so much log-likelihood another ridge must validate better. Without it, a few easy validation
+   * records would choose an overconfident head.
+   */
+  private static final double MARGIN = 0.25;
+
+  /** Where a solve stands. The order is stored. */
+  public enum Phase {
+    CENSUS,
+    SEARCHING,
+    REFINING,
+    SOLVED,
+    /** The head from before this solve validates at least as well, and stays. */
+    NO_BETTER,
+    /** It stays because the sites that answer lack much of a class that it has learned. */
+    LACKS_CLASSES,
+    /** The solve has ended before it converged. */
+    CUT_SHORT;
+
+    public boolean isOver() {
+      return this != CENSUS && this != SEARCHING && this != REFINING;
+    }
+  }
+
+  private final HeadShape shape;
+  private final FeatureSpace space;
+  private final Descent descent;
+  private final RidgeSearch search = new RidgeSearch();
+  private Phase phase = Phase.CENSUS;
+  private int exchanges;
+  private long records;
+  private long validationRecords;
+  private final float[] counts; // of each class in the census
+  private float[] best; // standardized
+
+  // Of the head from before this solve. Its counts are zeros unless it was solved.
+  private float[] earlier;
+  private float[] earlierCounts;
+  private double earlierLoss;
+  private boolean beatsEarlier; // the last head that was accepted
+
+  public HeadSolver(HeadShape shape) {
+    this.shape = shape;
+    this.space = new FeatureSpace(shape);
+    this.descent = new Descent(shape, space);
+    this.counts = new float[shape.outputs()];
+    this.earlierCounts = new float[shape.outputs()];
+    this.best = new float[shape.size()];
+    this.earlier = new float[shape.size()];
+  }
+
+  /** Writes or reads all that it knows. */
+  public void store(StoredFields fields) throws IOException {
+    phase = fields.choice(phase);
+    exchanges = fields.count(exchanges);
+    records = fields.whole(records);
+    validationRecords = fields.whole(validationRecords);
+    earlierLoss = fields.real(earlierLoss);
+    beatsEarlier = fields.count(beatsEarlier ? 1 : 0) > 0;
+    for (float[] values : List.of(counts, earlierCounts, best, earlier)) {
+      fields.floats(values);
+    }
+    search.store(fields);
+    space.store(fields);
+    descent.store(fields);
+  }
+
+  public Phase phase() {
+    return phase;
+  }
+
+  /** Returns how many exchanges this solve has had. */
+  public int exchanges() {
+    return exchanges;
+  }
+
+  public double ridge() {
+    return search.ridge();
+  }
+
+  /** Begins another solve, for an encoder or sites that may have changed. */
+  public void solveAgain() {
+    phase = Phase.CENSUS;
+    exchanges = 0;
+  }
+
+  /**
+   * Solves in one process.
+   *
+   * @param sums gives the total for a head, and is told whether a census is wanted
+   */
+  public float[] solve(float[] start, BiFunction<float[], Boolean, HeadSums> sums) {
+    solveAgain();
+    float[] head = start;
+    while (!phase.isOver()) {
+      head = next(head, sums.apply(head, phase == Phase.CENSUS));
+    }
+    return head;
+  }
+
+  /** Whether a census shows the records on which the head has been solved already. */
+  public boolean hasSolved(HeadSums census) {
+    return phase == Phase.CENSUS && Arrays.equals(earlierCounts, countsOf(census));
+  }
+
+  /** Ends the solve at its census, and leaves the head as it is. */
+  public void keep() {
+    exchanges++;
+    phase = Phase.NO_BETTER;
+  }
+
+  /** Takes the total for the offered head, and returns the head to offer next, or to keep. */
+  public float[] next(float[] offered, HeadSums sums) {
+    if (phase != Phase.CENSUS
+        && (sums.records != records || sums.validationRecords != validationRecords)) {
+      return interrupted(offered, true); // a site's data has changed
+    }
+    exchanges++;
+    float[] next = phase == Phase.CENSUS ? begin(offered, sums) : step(offered, sums);
+    return phase.isOver() || exchanges < MAX_EXCHANGES ? next : cutShort();
+  }
+
+  /**
+   * Takes an exchange that lacked a site. A head that is being refined is kept, since it is nearly
+   * done and knows that site's classes.
+   *
+   * @param mayRestart whether the solve may begin anew with the sites that are left
+   */
+  public float[] interrupted(float[] offered, boolean mayRestart) {
+    exchanges++;
+    if (phase == Phase.CENSUS) {
+      phase = Phase.CUT_SHORT;
+      return offered;
+    } else if (phase == Phase.REFINING && beatsEarlier) {
+      return solved();
+    } else if (!mayRestart || exchanges >= MAX_SEARCHING) {
+      return cutShort();
+    }
+    phase = Phase.CENSUS;
+    return earlier;
+  }
+
+  /** Whether a solve has converged, now or before. */
+  public boolean hasSolution() {
+    return Dense.dot(earlierCounts, earlierCounts) > 0;
+  }
+
+  private float[] countsOf(HeadSums census) {
+    float[] found = new float[counts.length];
+    for (int i = 0; i < found.length; i++) {
+      found[i] =
+          shape.loss() == HeadShape.Loss.SQUARED
+              ? (float) census.records
+              : (float) census.byOutput[i];
+    }
+    return found;
+  }
+
+  private float[] begin(float[] offered, HeadSums census) {
+    System.arraycopy(countsOf(census), 0, counts, 0, counts.length);
+    if (IntStream.range(0, counts.length).anyMatch(i -> counts[i] < earlierCounts[i] / 2)) {
+      phase = Phase.LACKS_CLASSES;
+      return offered;
+    }
+    records = census.records;
+    validationRecords = census.validationRecords;
+    earlier = offered;
+    earlierLoss = census.validationLoss;
+    beatsEarlier = false;
+    space.measure(census);
+    search.begin();
+    best = hasSolution() ? space.standardized(offered) : constantHead(census);
+    shape.centre(best);
+    descent.begin(census, best);
+    phase = validationRecords > 0 ? Phase.SEARCHING : Phase.REFINING;
+    return space.raw(best);
+  }
+
+  /** Returns the head that answers the classes' shares, or the mean. */
+  private float[] constantHead(HeadSums census) {
+    float[] head = new float[shape.size()];
+    for (int output = 0; shape.hasBias() && output < shape.outputs(); output++) {
+      double sum = census.byOutput[output];
+      head[shape.bias(output)] =
+          (float)
+              switch (shape.loss()) {
+                case SOFTMAX -> StrictMath.log(sum + 0.5);
+                case LOGISTIC -> StrictMath.log((sum + 0.5) / (records - sum + 0.5));
+                case SQUARED -> sum / records;
+              };
+    }
+    return head;
+  }
+
+  private float[] step(float[] offered, HeadSums sums) {
+    Optional<float[]> shorter = descent.acceptOrShorten(space.standardized(offered), sums, ridge());
+    if (shorter.isPresent()) {
+      return space.raw(shorter.get());
+    }
+    beatsEarlier = sums.validationLoss <= earlierLoss;
+    Descent.Trial trial = descent.next(sums, ridge());
+    if (phase == Phase.SEARCHING
+        && (trial.gain() < (descent.isBlind() ? EXACT : ROUGH) || exchanges >= MAX_SEARCHING)) {
+      return space.raw(nextRidge(sums));
+    } else if (phase == Phase.SEARCHING || !isRefined(trial)) {
+      return space.raw(trial.head());
+    } else if (hasSolution() && !beatsEarlier) {
+      phase = Phase.NO_BETTER;
+      return earlier;
+    }
+    return solved();
+  }
+
+  private boolean isRefined(Descent.Trial trial) {
+    return trial.gain() < (exchanges < PATIENCE ? EXACT : NEARLY_EXACT);
+  }
+
+  /** Judges the ridge by the head that was just accepted, and returns the next head to try. */
+  private float[] nextRidge(HeadSums sums) {
+    // Half a squared error is a log-likelihood in units of the errors' variance.
+    double unit =
+        shape.loss() == HeadShape.Loss.SQUARED ? 2 * sums.validationLoss / validationRecords : 1;
+    boolean isBest = search.improves(sums.validationLoss, MARGIN * unit);
+    if (exchanges >= MAX_SEARCHING || !search.advance()) {
+      search.settle();
+      phase = Phase.REFINING;
+    }
+    if (isBest) {
+      best = descent.head().clone();
+      return descent.next(sums, ridge()).head();
+    }
+    descent.jumpTo(best);
+    return best;
+  }
+
+  private float[] solved() {
+    phase = Phase.SOLVED;
+    earlierCounts = counts.clone();
+    return space.raw(descent.head());
+  }
+
+  private float[] cutShort() {
+    phase = Phase.CUT_SHORT;
+    return beatsEarlier ? space.raw(descent.head()) : earlier;
+  }
+}
